@@ -9,65 +9,46 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     /// <summary>A killed process is usually reaped in much less, however large its memory was.</summary>
     internal static readonly TimeSpan KillTakes = TimeSpan.FromSeconds(10);
 
-    /// <summary>Hypervisors do not announce the end of a task.</summary>
-    private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
-
+    private readonly OrderProgress _orders = new(started, retry);
+    private readonly ScanProgress _scans = new();
+    private readonly TrackedProcess _process = new();
     private readonly MigrationSteps _migration = new();
-    private VmOrder _order = VmOrder.Watch(Epoch.None);
-    private VmObservation _seen = new(VmCondition.Unknown, null, 0, 0, "not checked yet", started);
-    private bool _ordered;
-    private bool _known;
-    private bool _hasLooked;
-    private long _started;
-    private long _stopped;
-    private long _busy;
-    private Instant _retryAt = started;
 
-    /// <summary>When a configuration last added the VM; and the newest such entry that was followed by a scan.</summary>
-    private Instant? _broughtAt;
-    private long _lookedSince;
+    /// <summary>The effects of the message that is being handled.</summary>
+    private List<VmEffect> _effects = [];
 
-    /// <summary>When the newest search for the VM was learned of; the newest that was answered; whether a scan is requested.</summary>
-    private Instant? _searchAt;
-    private long _searchedSince;
-    private bool _isLooking;
-
-    /// <summary>The last process ended unobserved, or in a way that a migration ends: true until another one is started or found.</summary>
-    private bool _vanished;
-
-    /// <summary>See <see cref="VmObservation.MigratedUnder"/>.</summary>
-    private Epoch? _migratedUnder;
-
-    /// <summary>A process was seen, and its end was not.</summary>
-    private bool _mayRun;
+    private bool _hasReported;
 
     /// <summary>The observation from before the hypervisor stopped responding, if it showed no process.</summary>
     private VmObservation? _goneBefore;
 
-    /// <summary>Starts in a row that were blocked.</summary>
-    private int _blocked;
-
-    /// <summary>The process that was seen running last, since the newest start; and what the hypervisor says of the VM's disks.</summary>
-    private (int Pid, Epoch? Epoch) _process;
+    /// <summary>The VM's disks, as the hypervisor last reported them.</summary>
     private LiveDisks? _disks;
 
-    /// <summary>What the hypervisor was doing at the last search, and the task that ended the last process.</summary>
+    /// <summary>What the hypervisor was doing to the VM at the last scan.</summary>
     private VmActivity _activity = VmActivity.None;
-    private HypervisorTask? _endedBy;
-    private bool _isPolling;
 
-    /// <summary>When the newest step of a migration was answered. A search from before that may have missed its process.</summary>
+    /// <summary>When the newest step of a migration was answered. A scan from before that may have missed its process.</summary>
     private Instant _migratedAt = started;
 
-    /// <summary>The newest step with its replicated disks that was begun, and the newest answer.</summary>
-    private long _replicating;
-    private VmReplicated? _replicated;
+    /// <summary>The observation that was last reported.</summary>
+    public VmObservation Seen { get; private set; } = new(VmCondition.Unknown, null, 0, 0, "not checked yet", started);
 
-    /// <summary>What is seen now.</summary>
-    public VmObservation Seen => _seen;
+    private VmOrder Order => _orders.Current;
+
+    private bool IsRunning => Seen.Condition == VmCondition.Running;
 
     /// <summary>Whether something is under way whose end only a scan shows.</summary>
-    private bool IsPolled => _order.IsPolled || _activity.IsStarting;
+    private bool NeedsPolling => Order.IsPolled || _activity.IsStarting;
+
+    /// <summary>Whether the observation is about the newest start.</summary>
+    private bool SeesLastStart => Seen.Order != 0 && Seen.Order == _orders.LastStart;
+
+    /// <summary>
+    /// Whether the hypervisor's record of a migration can be about the end of the last process. Later that record would be out of date,
+    /// because the VM may have had other owners since.
+    /// </summary>
+    private bool IsEndUnexplained => _process.MayRun || !_scans.HasScanned;
 
     /// <summary>Processes a message, and returns the effects.</summary>
     /// <param name="message">The message.</param>
@@ -75,213 +56,263 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     /// <param name="disks">The VM's disks as the hypervisor knows them now: no end is reported without them.</param>
     public IReadOnlyList<VmEffect> Receive(VmMessage message, Instant now, LiveDisks? disks = null)
     {
-        var todo = new List<VmEffect>();
+        _effects = [];
         _disks = disks ?? _disks;
-        if (message is VmLooked or VmNotSeen) _isLooking = message is VmNotSeen;
+        Dispatch(message, now);
+
+        if (_orders.IsIdle) ExecuteOrder(now);
+        _migration.Work(Order.Migration, now, _effects);
+        _orders.BeginReplication(_effects);
+
+        if (_hasReported || disks is not null) Report(Seen);
+        if (NeedsPolling) _scans.SchedulePoll(_effects);
+        if (_orders.IsIdle) _scans.RequestFor(Order.Search, _effects);
+        return _effects;
+    }
+
+    private void Dispatch(VmMessage message, Instant now)
+    {
         switch (message)
         {
-            case VmOrdered o:
-                if (_ordered && o.Order.Added > _order.Added) _broughtAt = now;
-                if (o.Order.Search > _order.Search) (_searchAt, _isLooking) = (now, false);
-                (_order, _ordered) = (o.Order, true);
-                break;
-            // A scan that did not begin after the current observation may have missed the change, and is ignored. So is one from before
-            // this supervisor started.
-            case VmLooked l when l.Asked < _migratedAt:
-                break;
-            case VmLooked l when _busy == 0 && (l.Asked > _seen.Since || (!_known && l.Asked == _seen.Since)):
-                // A hypervisor that has not answered in time says nothing about a start that goes on.
-                _activity = l.Activity.IsIncomplete ? l.Activity with { IsStarting = _activity.IsStarting } : l.Activity;
-                _migration.Copied(l.Activity.CopiedPercent, now);
-                if (l.Pid is null) _endedBy ??= l.Activity.EndedBy;
-                // Later it would be out of date, because the VM may have had other owners since.
-                NoteMigration(l.Activity.WasMigrated && l.Pid is null && (_mayRun || !_hasLooked));
-                _hasLooked |= _ordered;
-                if (l.Asked.IsNewerThan(_broughtAt)) _lookedSince = _order.Added;
-                if (l.Asked.IsNewerThan(_searchAt)) _searchedSince = Math.Max(_searchedSince, _order.Search);
-                Look(l, now, todo);
-                // The scan itself is reported, even if nothing has changed.
-                See(_seen, todo);
-                break;
-            case VmNotSeen n when _busy == 0:
-                // A start, even a blocked one, is remembered while the hypervisor does not respond.
-                if (_seen.IsGone) _goneBefore = _seen;
-                See(new(VmCondition.Unknown, Started ? _seen.Epoch : null, Started ? _seen.Order : 0, 0, n.Why, now), todo);
-                break;
-            case VmStarted a:
-                _blocked = a.IsBlocked ? _blocked + 1 : 0;
-                _activity = _activity with { IsStarting = a.GoesOn };
-                See(a.Started
-                    ? new(VmCondition.Running, a.Epoch, _busy, a.Pid, a.Detail, now)
-                    : new(VmCondition.StartFailed, a.Epoch, _busy, 0, a.Detail, now)
-                    { Blocked = _blocked, MayHaveMoved = a.MayHaveMoved }, todo);
-                _busy = 0;
-                break;
-            case VmStopped s:
-                _vanished |= s.MayHaveMoved;
-                NoteMigration(s.WasMigrated && (_mayRun || !_hasLooked));
-                _mayRun &= !s.Drained;
-                _blocked = 0;
-                if (s.Drained) _stopped = _busy;
-                else _retryAt = now + retry;
-                See(s.Drained
-                    ? new(VmCondition.Absent, null, _busy, 0, s.Detail, now)
-                    : new(VmCondition.Unknown, _seen.Epoch, _busy, _seen.Pid, $"could not be stopped: {s.Detail}", now), todo);
-                _busy = 0;
-                break;
-            case VmEnded e when _seen.Condition == VmCondition.Running && e.Pid == _seen.Pid:
-                (_vanished, _mayRun, _endedBy) = (e.MayHaveMoved, false, e.By);
-                NoteMigration(e.WasMigrated);
-                See(new(e.ByGuest ? VmCondition.GuestShutdown : VmCondition.Ended, _seen.Epoch, _seen.Order, 0, e.Detail, now), todo);
-                break;
-            case VmMigrated m:
-                Migrated(m, now, todo);
-                break;
-            case VmReplicated r when r.Index == _replicating:
-                _replicated = r;
-                See(_seen, todo);
-                break;
-            case VmPoll:
-                _isPolling = false;
-                if (IsPolled) todo.Add(new LookForVm());
-                break;
+            case VmOrdered ordered: OnOrdered(ordered.Order, now); break;
+            case VmLooked scan: OnScanned(scan, now); break;
+            case VmNotSeen failure: OnScanFailed(failure.Why, now); break;
+            case VmStarted start: OnStarted(start, now); break;
+            case VmStopped stop: OnStopped(stop, now); break;
+            case VmEnded end: OnEnded(end, now); break;
+            case VmMigrated step: OnMigrationStep(step, now); break;
+            case VmReplicated step: OnReplicationStep(step); break;
+            case VmPoll: OnPoll(); break;
         }
-        Work(now, todo);
-        _migration.Work(_order.Migration, now, todo);
-        if (_order.Replication is { } step && step.Index > _replicating)
-        {
-            _replicating = step.Index;
-            todo.Add(new ReplicateVm(step));
-        }
-        if (_known || disks is not null) See(_seen, todo);
-        if (IsPolled && !_isPolling)
-        {
-            _isPolling = true;
-            todo.Add(new PollVm(PollEvery));
-        }
-        if (_order.Search > _searchedSince && _busy == 0 && !_isLooking)
-        {
-            _isLooking = true;
-            todo.Add(new LookForVm());
-        }
-        return todo;
     }
 
-    private void Migrated(VmMigrated m, Instant now, List<VmEffect> todo)
+    private void OnOrdered(VmOrder order, Instant now)
     {
-        _migration.Answer(m);
-        if (m.Step is MigrationStep.Check or MigrationStep.CheckStart or MigrationStep.Close) return;
-        // Busy until the next search: the step may have created a process that none has seen yet.
-        (_migratedAt, _activity) = (now, _activity with { IsBusy = true, IsInert = null });
-        if (m.Answer.Pid > 0 && _busy == 0) Look(new VmLooked(m.Answer.Pid, m.Answer.Epoch, now), now, todo);
+        _scans.OnOrder(_orders, order, now);
+        _orders.Replace(order);
     }
 
-    private void NoteMigration(bool hasEndedTheProcess)
+    private void OnScanned(VmLooked scan, Instant now)
     {
-        if (hasEndedTheProcess && _ordered) _migratedUnder = _order.Epoch;
+        _scans.OnScanEnded(hasFailed: false);
+        if (!_orders.IsIdle || IsOutdated(scan)) return;
+
+        // A hypervisor that has not answered in time says nothing about a start that goes on.
+        _activity = scan.Activity.IsIncomplete ? scan.Activity with { IsStarting = _activity.IsStarting } : scan.Activity;
+        _migration.Copied(scan.Activity.CopiedPercent, now);
+        if (scan is { Pid: null, Activity.WasMigrated: true } && IsEndUnexplained) NoteMigratedAway();
+        _scans.Accept(scan.Asked, _orders);
+
+        if (scan.Pid is { } pid) OnProcessFound(pid, scan.Epoch, now);
+        else OnNoProcessFound(scan.Activity.EndedBy, now);
+
+        // The scan itself is reported, even if nothing else has changed.
+        Report(Seen);
     }
 
-    private void Work(Instant now, List<VmEffect> todo)
+    /// <summary>A scan that did not begin after the current observation may have missed that change.</summary>
+    private bool IsOutdated(VmLooked scan)
     {
-        if (_busy != 0) return;
-        switch (_order.Mode)
+        if (scan.Asked < _migratedAt) return true;
+        return _hasReported ? scan.Asked <= Seen.Since : scan.Asked < Seen.Since;
+    }
+
+    private void OnProcessFound(int pid, Epoch? epoch, Instant now)
+    {
+        var isSameProcess = pid == Seen.Pid && epoch == Seen.Epoch;
+        if (IsRunning && isSameProcess) return;
+
+        // If the process has appeared since the last stop, that stop's index tells the rules that this is another process.
+        var order = IsRunning || SeesLastStart ? Seen.Order : _orders.LastStop;
+        Report(new(VmCondition.Running, epoch, order, pid, "found", now));
+    }
+
+    private void OnNoProcessFound(HypervisorTask? endedBy, Instant now)
+    {
+        _process.OnMissing(endedBy);
+        var wasUnknown = Seen.Condition == VmCondition.Unknown;
+        if (IsRunning) Report(Gone());
+        else if (wasUnknown && SeesLastStart) Report(_goneBefore ?? Gone());
+        else if (wasUnknown) Report(new(VmCondition.Absent, null, 0, 0, "", now));
+
+        VmObservation Gone() => new(VmCondition.Ended, Seen.Epoch, Seen.Order, 0, "its process is gone", now);
+    }
+
+    private void OnScanFailed(string why, Instant now)
+    {
+        _scans.OnScanEnded(hasFailed: true);
+        if (!_orders.IsIdle) return;
+
+        // A start, even a blocked one, is remembered while the hypervisor does not respond.
+        if (Seen.IsGone) _goneBefore = Seen;
+        var unknown = new VmObservation(VmCondition.Unknown, null, 0, 0, why, now);
+        Report(SeesLastStart ? unknown with { Epoch = Seen.Epoch, Order = Seen.Order } : unknown);
+    }
+
+    private void OnStarted(VmStarted start, Instant now)
+    {
+        var order = _orders.InFlight;
+        _orders.EndStart(start.IsBlocked);
+        _activity = _activity with { IsStarting = start.GoesOn };
+        if (start.Started)
         {
-            // A stray copy was found before the started process' end was reported, and that copy is gone too.
-            case VmMode.Start when _order.Index <= _started && _seen.Condition == VmCondition.Absent:
-                See(new(VmCondition.StartFailed, _order.Epoch, _order.Index, 0, "its start produced no process", now), todo);
-                break;
-            case VmMode.Start when _order.Index <= _started || _seen.Condition == VmCondition.Unknown:
-                break;
-            case VmMode.Start when _seen.Condition == VmCondition.Running:
-                // A process of this epoch is adopted, which fulfils the order. Its end is then the end of this order, even before it was
-                // confirmed active, or nobody would act on it. A process of another epoch is a stray, and the start waits for its end.
-                if (_seen.Epoch == _order.Epoch)
-                {
-                    _started = _order.Index;
-                    See(_seen with { Order = _order.Index }, todo);
-                }
-                break;
-            case VmMode.Start:
-                (_busy, _started) = (_order.Index, _order.Index);
-                (_process, _vanished, _endedBy, _migratedUnder) = (default, false, null, null);
-                See(new(VmCondition.Starting, _order.Epoch, _order.Index, 0, "being started", now), todo);
-                todo.Add(new StartVm(_order.Epoch, _order.Definition)
-                {
-                    Driver = _order.Driver,
-                    Records = _order.Records,
-                    ClearHosts = _order.ClearHosts,
-                    RestoresMemory = _order.RestoresMemory,
-                });
-                break;
-            case VmMode.Stop or VmMode.StopStray when IsStopped:
-                break;
-            case VmMode.Stop or VmMode.StopStray when now >= _retryAt:
-                _busy = _order.Index;
-                See(new(VmCondition.Stopping, _seen.Epoch, _order.Index, _seen.Pid, "being stopped", now), todo);
-                todo.Add(new StopVm(_order.Mode == VmMode.Stop ? _order.Grace : TimeSpan.Zero));
-                break;
-            case VmMode.Stop or VmMode.StopStray:
-                todo.Add(new WakeVm(_retryAt - now));
-                break;
+            Report(new(VmCondition.Running, start.Epoch, order, start.Pid, start.Detail, now));
+            return;
         }
+
+        var failed = new VmObservation(VmCondition.StartFailed, start.Epoch, order, 0, start.Detail, now);
+        Report(failed with { Blocked = _orders.BlockedStarts, MayHaveMoved = start.MayHaveMoved });
+    }
+
+    private void OnStopped(VmStopped stop, Instant now)
+    {
+        if (stop.WasMigrated && IsEndUnexplained) NoteMigratedAway();
+        _process.OnStopped(stop);
+
+        var order = _orders.InFlight;
+        _orders.EndStop(stop.Drained, now);
+        if (stop.Drained) Report(new(VmCondition.Absent, null, order, 0, stop.Detail, now));
+        else Report(new(VmCondition.Unknown, Seen.Epoch, order, Seen.Pid, $"could not be stopped: {stop.Detail}", now));
+    }
+
+    private void OnEnded(VmEnded end, Instant now)
+    {
+        if (!IsRunning || end.Pid != Seen.Pid) return;
+        _process.OnEnded(end);
+        if (end.WasMigrated) NoteMigratedAway();
+
+        var condition = end.ByGuest ? VmCondition.GuestShutdown : VmCondition.Ended;
+        Report(new(condition, Seen.Epoch, Seen.Order, 0, end.Detail, now));
+    }
+
+    private void OnMigrationStep(VmMigrated step, Instant now)
+    {
+        _migration.Answer(step);
+        if (step.Step is MigrationStep.Check or MigrationStep.CheckStart or MigrationStep.Close) return;
+
+        // The VM counts as busy until the next scan, because the step may have created a process that no scan has seen yet.
+        _migratedAt = now;
+        _activity = _activity with { IsBusy = true, IsInert = null };
+        if (step.Answer.Pid > 0 && _orders.IsIdle) OnProcessFound(step.Answer.Pid, step.Answer.Epoch, now);
+    }
+
+    private void OnReplicationStep(VmReplicated step)
+    {
+        if (_orders.TryEndReplication(step)) Report(Seen);
+    }
+
+    private void OnPoll()
+    {
+        _scans.OnPollDue();
+        if (NeedsPolling) _effects.Add(new LookForVm());
+    }
+
+    private void NoteMigratedAway()
+    {
+        if (_orders.HasOrder) _process.OnMigratedAway(Order.Epoch);
+    }
+
+    private void ExecuteOrder(Instant now)
+    {
+        if (Order.Mode is VmMode.Start) ExecuteStart(now);
+        else if (Order.Mode is VmMode.Stop or VmMode.StopStray) ExecuteStop(now);
+    }
+
+    private void ExecuteStart(Instant now)
+    {
+        var wasExecuted = Order.Index <= _orders.LastStart;
+
+        // A stray copy was found before the end of the started process was reported, and that copy is gone too.
+        if (wasExecuted && Seen.Condition == VmCondition.Absent)
+            Report(new(VmCondition.StartFailed, Order.Epoch, Order.Index, 0, "its start produced no process", now));
+        if (wasExecuted || Seen.Condition == VmCondition.Unknown) return;
+
+        // A process of another epoch is a stray, and the start waits for its end.
+        if (!IsRunning) BeginStart(now);
+        else if (Seen.Epoch == Order.Epoch) AdoptRunningProcess();
     }
 
     /// <summary>
-    /// Whether the stop order was executed, and the observation still shows that. If the hypervisor has not responded since, or another
-    /// process has come and gone, nothing shows that the VM was drained. Stopping it again is quick.
+    /// A process of the order's epoch fulfils the order. Its end is then the end of this order, even before it was confirmed active, or no
+    /// rule would act on that end.
     /// </summary>
-    private bool IsStopped => _order.Index <= _stopped && _seen.Condition switch
+    private void AdoptRunningProcess()
     {
-        VmCondition.Absent => _seen.Order == _order.Index,
-        // A stray copy gets its own entry before it is stopped. A process with this epoch that was migrated away and back is the one to
-        // stop.
-        VmCondition.Running => _order.Mode == VmMode.StopStray || _seen.Epoch != _order.Epoch,
+        _orders.SkipStart();
+        Report(Seen with { Order = Order.Index });
+    }
+
+    private void BeginStart(Instant now)
+    {
+        _orders.BeginStart();
+        _process.OnStarting();
+        Report(new(VmCondition.Starting, Order.Epoch, Order.Index, 0, "being started", now));
+        _effects.Add(new StartVm(Order.Epoch, Order.Definition)
+        {
+            Driver = Order.Driver,
+            Records = Order.Records,
+            ClearHosts = Order.ClearHosts,
+            RestoresMemory = Order.RestoresMemory,
+        });
+    }
+
+    private void ExecuteStop(Instant now)
+    {
+        var wasExecuted = Order.Index <= _orders.LastStop;
+        if (wasExecuted && IsStillStopped()) return;
+        if (now < _orders.RetryStopAt)
+        {
+            _effects.Add(new WakeVm(_orders.RetryStopAt - now));
+            return;
+        }
+
+        _orders.BeginStop();
+        Report(new(VmCondition.Stopping, Seen.Epoch, Order.Index, Seen.Pid, "being stopped", now));
+        _effects.Add(new StopVm(Order.Mode == VmMode.Stop ? Order.Grace : TimeSpan.Zero));
+    }
+
+    /// <summary>
+    /// Whether the observation still shows the result of the executed stop. If the hypervisor has not responded since, or another process
+    /// has come and gone, nothing shows that the VM was drained. Stopping it again is quick.
+    /// </summary>
+    private bool IsStillStopped() => Seen.Condition switch
+    {
+        VmCondition.Absent => Seen.Order == Order.Index,
+        // A stray copy gets its own entry before it is stopped. A process of this epoch was migrated away and back, and is stopped again.
+        VmCondition.Running => Order.Mode == VmMode.StopStray || Seen.Epoch != Order.Epoch,
         VmCondition.Unknown => true,
         _ => false,
     };
 
-    private void Look(VmLooked l, Instant now, List<VmEffect> todo)
+    /// <summary>Completes an observation, and sends it to the decision loop if more than its time has changed.</summary>
+    private void Report(VmObservation seen)
     {
-        var running = _seen.Condition == VmCondition.Running;
-        // Its end was not reported.
-        if (l.Pid is null && _mayRun) _vanished = true;
-        _mayRun &= l.Pid is not null;
-        if (l.Pid is { } pid)
-        {
-            // It has appeared since the last stop. That stop's number tells the rules that this is another process.
-            if (!running || pid != _seen.Pid || l.Epoch != _seen.Epoch) See(new(VmCondition.Running, l.Epoch, running || Started ? _seen.Order : _stopped, pid, "found", now), todo);
-        }
-        else if (running) See(new(VmCondition.Ended, _seen.Epoch, _seen.Order, 0, "its process is gone", now), todo);
-        else if (_seen.Condition == VmCondition.Unknown && Started)
-            See(_goneBefore ?? new(VmCondition.Ended, _seen.Epoch, _seen.Order, 0, "its process is gone", now), todo);
-        else if (_seen.Condition == VmCondition.Unknown) See(new(VmCondition.Absent, null, 0, 0, "", now), todo);
+        if (seen.Condition == VmCondition.Running) _process.OnRunning(seen.Pid, seen.Epoch);
+        if (seen.Condition != VmCondition.Unknown) _goneBefore = null;
+
+        var complete = Complete(seen);
+        if (complete with { Since = Seen.Since } == Seen) return;
+        Seen = complete;
+        _hasReported = true;
+        _effects.Add(new SayVm(complete));
     }
 
-    /// <summary>What is seen reports on the newest start.</summary>
-    private bool Started => _seen.Order != 0 && _seen.Order == _started;
-
-    private void See(VmObservation seen, List<VmEffect> todo)
+    private VmObservation Complete(VmObservation seen)
     {
-        if (seen.Condition == VmCondition.Running)
-            (_process, _vanished, _mayRun, _endedBy, _migratedUnder) = ((seen.Pid, seen.Epoch), false, true, null, null);
-        if (seen.Condition != VmCondition.Unknown) _goneBefore = null;
         var disks = _disks?.Pid == _process.Pid ? _disks : null;
-        seen = seen with
+        return seen with
         {
-            LookedSince = _lookedSince,
-            SearchedSince = _searchedSince,
-            MayHaveMoved = seen.MayHaveMoved || _vanished,
-            MigratedUnder = _migratedUnder,
+            LookedSince = _scans.AnsweredAddition,
+            SearchedSince = _scans.AnsweredSearch,
+            MayHaveMoved = seen.MayHaveMoved || _process.MayHaveMoved,
+            MigratedUnder = _process.MigratedUnder,
             Disks = disks,
             DisksEpoch = disks is null ? null : _process.Epoch,
-            Activity = _migration.IsWorking && !_activity.IsBusy ? _activity with { IsBusy = true } : _activity,
-            EndedBy = _endedBy,
+            Activity = _migration.IsWorking ? _activity with { IsBusy = true } : _activity,
+            EndedBy = _process.EndedBy,
             Migration = _migration.Report,
-            Replicated = _replicated,
+            Replicated = _orders.Replicated,
             MigrationSince = _migration.Report.Steps.IsEmpty ? default : _migratedAt,
         };
-        if (seen with { Since = _seen.Since } == _seen) return;
-        (_seen, _known) = (seen, true);
-        todo.Add(new SayVm(seen));
     }
 }
