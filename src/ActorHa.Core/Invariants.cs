@@ -20,64 +20,146 @@ public static class Invariants
         return closed > FenceBrake.MostClosed(after) ? $"I4: {closed} hosts are closed at once" : null;
     }
 
-    private static bool Acts(Event e) =>
-        Orders.IsPermission(e)
-        || e is VmAssigned or VmAdopted or HostReported { Running.IsEmpty: false } or FenceRequested or WatchdogArmed;
-
-    private static bool Unarmed(ClusterState s, MemberName host) => s.Config.Hosts.GetValueOrDefault(host)?.Watchdog is not null && s.Host(host).Watchdog is null;
-
-    private static string? Breach(ClusterState s, Event e) => e switch
+    private static string? Breach(ClusterState s, Event e) => CheckMode(s, e) ?? e switch
     {
-        // Observe mode: nothing is owned, permitted or armed.
-        _ when s.IsObserving && Acts(e) => $"{e.GetType().Name} is recorded in observe mode",
-        VmAssigned or VmStarting or VmStartGranted or FenceRequested { Operator: null } when s.IsStopped =>
-            $"{e.GetType().Name} is recorded while the cluster is stopped",
-        // I2: a VM leaves an owner only on proof, and goes only to a host that may own it.
-        VmAssigned a when s.IsOwned(a.Vm) => $"I2: {a.Vm} is assigned to {a.Host} while {s.Vm(a.Vm).Owner!.Host} owns it",
-        VmAssigned a when !s.Host(a.Host).IsFit || s.Host(a.Host).Joined != a.Incarnation => $"I2: {a.Vm} is assigned to {a.Host}, which may not own VMs",
-        VmAssigned or VmStarting when HostReports.Awaited(s) is { } awaited =>
-            $"I2: a VM is assigned, and {awaited} has not reported since the journal was restored",
-        VmAssigned a when HostReports.Unlooked(s, a.Vm) is { } unlooked =>
-            $"I2: {a.Vm} is assigned, and {unlooked} has not looked for it",
-        // I2: nothing is started before all hosts have searched for a VM that may have gone elsewhere.
-        VmAssigned a when s.Vm(a.Vm).Search is not null => $"I2: {a.Vm} is assigned while it is searched for",
-        VmStarting t when s.Vm(t.Vm).Search is not null => $"I2: {t.Vm} is started while it is searched for",
-        VmAssigned a when s.Vm(a.Vm).Outside is not null => $"I2: {a.Vm} is assigned while it may run outside the cluster",
-        VmStarting t when s.Vm(t.Vm).Outside is not null => $"I2: {t.Vm} is started while it may run outside the cluster",
-        // I2: during an operation only its own starts happen, and only on the hosts that it involves.
-        VmAssigned a when s.OperationOf(a.Vm) is { } open => $"I2: {a.Vm} is assigned during {open}",
-        VmStarting t when s.OperationOf(t.Vm) is { } open => $"I2: {t.Vm} is started during {open}",
-        VmStartGranted g when s.OperationOf(g.Vm)?.Involves(s, g.Host) != true => $"I2: {g.Host} may start {g.Vm} without an operation",
-        VmHandedOver h
-            when s.OperationOf(h.Vm) is not { } open || !MigrationEnd.MayHandOver(s, open) || open.Migration!.Target != h.Host =>
-            $"I2: {h.Host} takes {h.Vm} over, though its source may still run it",
-        VmSearchEnded x when Searches.WhyIncomplete(s, x.Vm) is { } why => $"I2: the search for {x.Vm} ends, though it {why}",
-        VmAdopted a when s.IsOwned(a.Vm) && !s.Owns(a.Host, a.Vm) => $"I2: {a.Host} adopts {a.Vm}, which another owns",
-        HostReported r when r.Running.Any(vm => vm.Adopted && s.IsOwned(vm.Vm) && !s.Owns(r.Host, vm.Vm)) =>
-            $"I2: {r.Host} takes over a VM that another owns",
-        HostAdmitted a when s.Host(a.Host).Reported < s.Restored =>
-            $"I2: {a.Host} is admitted, and has not reported since the journal was restored",
-        VmAssigned a when a.Epoch.Number <= s.LastEpoch.Number => $"I2: epoch {a.Epoch} is not new",
-        // I2: only the owner starts a VM, in its current boot and under its epoch.
-        VmStarting t when s.Vm(t.Vm).Owner is not { } o || s.Vm(t.Vm).Epoch != t.Epoch || o.Incarnation != t.Incarnation || s.IsOver(o.Host, o.Incarnation) => $"I2: {t.Vm} is started without being owned",
-        // I8: a replicated VM starts only where its current data is, and a replica is used only after a proof.
-        VmStarting t when s.Vm(t.Vm).Replication is { } r && !s.Owns(r.Source, t.Vm) =>
-            $"I8: {t.Vm} is started, but its data is on {r.Source}",
-        ReplicationStepBegan { Step: { Action: ReplicationAction.TakeOver, Peer: { } source } } b when s.Host(source).IsLiving =>
-            $"I8: {b.Host} uses its replica of {b.Vm}, though {source} is not proven off",
-        // I2: a host with a watchdog takes or starts a VM only while it is armed.
-        VmAssigned a when Unarmed(s, a.Host) => $"I2: {a.Vm} is assigned to {a.Host}, whose watchdog is not armed",
-        VmStarting t when Unarmed(s, s.Vm(t.Vm).Owner!.Host) => $"I2: {t.Vm} is started on {s.Vm(t.Vm).Owner!.Host}, whose watchdog is not armed",
-        // I2: a watchdog is proof only for the boot that armed it. If two proofs are required, the device's is needed too.
-        HostFenced { Proof.Method: WatchdogRules.Method } f when s.Host(f.Host).Watchdog?.Incarnation != f.Incarnation => $"I2: {f.Host} is proven off by a watchdog that was not armed",
-        HostFenced { Proof.Method: not Proof.Person } f when WatchdogRules.NeedsTwo(s, f.Host) && (s.Host(f.Host).Request?.Half is null || s.Host(f.Host).Watchdog is null) => $"I2: {f.Host} is proven off by one proof, two are required",
-        // I3: no host is powered off without a request.
-        FenceSwitching w when s.Host(w.Host).Request?.Number != w.Request => $"I3: {w.Host} is powered off without an open request",
-        HostFenced f when s.Host(f.Host).Request?.Number != f.Request => $"I3: {f.Host} is proven off for no open request",
-        // I4: a request must leave another host that can take over.
-        FenceRequested r when FenceBrake.WhyNot(s, r.Host, r.LeavesHalf) is { } brake => $"I4: {brake}",
+        VmAssigned assigned => CheckAssignment(s, assigned),
+        VmStarting starting => CheckStart(s, starting),
+        VmStartGranted granted => CheckGrant(s, granted),
+        VmHandedOver handedOver => CheckHandOver(s, handedOver),
+        VmSearchEnded ended => CheckEndOfSearch(s, ended.Vm),
+        VmAdopted adopted => CheckAdoption(s, adopted),
+        HostReported reported => CheckReport(s, reported),
+        HostAdmitted admitted => CheckAdmission(s, admitted.Host),
+        ReplicationStepBegan began => CheckReplicationStep(s, began),
+        FenceRequested requested => CheckFenceRequest(s, requested),
+        FenceSwitching switching => CheckPowerOff(s, switching),
+        HostFenced fenced => CheckProof(s, fenced),
         _ => null,
     };
+
+    /// <summary>In observe mode nothing is owned, permitted or armed. A stopped cluster starts nothing, and only operators fence.</summary>
+    private static string? CheckMode(ClusterState s, Event e)
+    {
+        var takesControl = e is VmAssigned or VmAdopted or HostReported { Running.IsEmpty: false } or FenceRequested or WatchdogArmed;
+        var acts = takesControl || Orders.IsPermission(e);
+        if (s.IsObserving && acts) return $"{e.GetType().Name} is recorded in observe mode";
+
+        var needsRunningCluster = e is VmAssigned or VmStarting or VmStartGranted or FenceRequested { Operator: null };
+        return needsRunningCluster && s.IsStopped ? $"{e.GetType().Name} is recorded while the cluster is stopped" : null;
+    }
+
+    /// <summary>I2: a VM leaves an owner only on proof, and goes only to a host that may own it.</summary>
+    private static string? CheckAssignment(ClusterState s, VmAssigned assigned)
+    {
+        var (vm, host, boot, epoch) = assigned;
+        if (s.IsOwned(vm)) return $"I2: {vm} is assigned to {host} while {s.Vm(vm).Owner!.Host} owns it";
+        if (!s.Host(host).IsFit || s.Host(host).Joined != boot) return $"I2: {vm} is assigned to {host}, which may not own VMs";
+        if (CheckAllHaveReported(s) is { } unreported) return unreported;
+        if (HostReports.Unlooked(s, vm) is { } unlooked) return $"I2: {vm} is assigned, and {unlooked} has not looked for it";
+        if (CheckRunsNowhereElse(s, vm, "assigned") is { } elsewhere) return elsewhere;
+        if (epoch.Number <= s.LastEpoch.Number) return $"I2: epoch {epoch} is not new";
+        return HasUnarmedWatchdog(s, host) ? $"I2: {vm} is assigned to {host}, whose watchdog is not armed" : null;
+    }
+
+    /// <summary>I2: only the owner starts a VM. I8: a replicated VM starts only where its current data is.</summary>
+    private static string? CheckStart(ClusterState s, VmStarting starting)
+    {
+        var vm = starting.Vm;
+        if (CheckAllHaveReported(s) is { } unreported) return unreported;
+        if (CheckRunsNowhereElse(s, vm, "started") is { } elsewhere) return elsewhere;
+        if (s.Vm(vm).Owner is not { } owner || !IsByOwner(s, starting, owner)) return $"I2: {vm} is started without being owned";
+        if (s.Vm(vm).Replication?.Source is { } source && !s.Owns(source, vm)) return $"I8: {vm} is started, but its data is on {source}";
+        return HasUnarmedWatchdog(s, owner.Host) ? $"I2: {vm} is started on {owner.Host}, whose watchdog is not armed" : null;
+    }
+
+    private static bool IsByOwner(ClusterState s, VmStarting starting, Owner owner) =>
+        starting.Epoch == s.Vm(starting.Vm).Epoch
+        && starting.Incarnation == owner.Incarnation
+        && !s.IsOver(owner.Host, owner.Incarnation);
+
+    /// <summary>I2: after a restore, any VM may be running on a host that has not reported yet.</summary>
+    private static string? CheckAllHaveReported(ClusterState s) => HostReports.Awaited(s) is { } awaited
+        ? $"I2: a VM is assigned, and {awaited} has not reported since the journal was restored"
+        : null;
+
+    /// <summary>I2: a VM that may have gone elsewhere waits until it is found, and an operation allows only its own starts.</summary>
+    private static string? CheckRunsNowhereElse(ClusterState s, VmName vm, string action)
+    {
+        if (s.Vm(vm).Search is not null) return $"I2: {vm} is {action} while it is searched for";
+        if (s.Vm(vm).Outside is not null) return $"I2: {vm} is {action} while it may run outside the cluster";
+        return s.OperationOf(vm) is { } operation ? $"I2: {vm} is {action} during {operation}" : null;
+    }
+
+    /// <summary>I2: an operation starts a VM only on the hosts that it involves.</summary>
+    private static string? CheckGrant(ClusterState s, VmStartGranted granted)
+    {
+        var isInvolved = s.OperationOf(granted.Vm)?.Involves(s, granted.Host) == true;
+        return isInvolved ? null : $"I2: {granted.Host} may start {granted.Vm} without an operation";
+    }
+
+    private static string? CheckHandOver(ClusterState s, VmHandedOver handedOver)
+    {
+        var isDueToThisHost = s.OperationOf(handedOver.Vm) is { } operation
+            && MigrationEnd.MayHandOver(s, operation)
+            && operation.Migration!.Target == handedOver.Host;
+        return isDueToThisHost ? null : $"I2: {handedOver.Host} takes {handedOver.Vm} over, though its source may still run it";
+    }
+
+    private static string? CheckEndOfSearch(ClusterState s, VmName vm) =>
+        Searches.WhyIncomplete(s, vm) is { } why ? $"I2: the search for {vm} ends, though it {why}" : null;
+
+    private static string? CheckAdoption(ClusterState s, VmAdopted adopted) =>
+        IsOwnedByAnother(s, adopted.Vm, adopted.Host) ? $"I2: {adopted.Host} adopts {adopted.Vm}, which another owns" : null;
+
+    private static string? CheckReport(ClusterState s, HostReported reported)
+    {
+        var takesOwnedVm = reported.Running.Any(running => running.Adopted && IsOwnedByAnother(s, running.Vm, reported.Host));
+        return takesOwnedVm ? $"I2: {reported.Host} takes over a VM that another owns" : null;
+    }
+
+    private static string? CheckAdmission(ClusterState s, MemberName host) =>
+        s.Host(host).Reported < s.Restored ? $"I2: {host} is admitted, and has not reported since the journal was restored" : null;
+
+    /// <summary>I8: a replica is used only after its source is proven off.</summary>
+    private static string? CheckReplicationStep(ClusterState s, ReplicationStepBegan began)
+    {
+        if (began.Step is not { Action: ReplicationAction.TakeOver, Peer: { } source }) return null;
+        return s.Host(source).IsLiving ? $"I8: {began.Host} uses its replica of {began.Vm}, though {source} is not proven off" : null;
+    }
+
+    /// <summary>I4: a request must leave another host that can take over.</summary>
+    private static string? CheckFenceRequest(ClusterState s, FenceRequested requested) =>
+        FenceBrake.WhyNot(s, requested.Host, requested.LeavesHalf) is { } brake ? $"I4: {brake}" : null;
+
+    /// <summary>I3: no host is powered off without a request.</summary>
+    private static string? CheckPowerOff(ClusterState s, FenceSwitching switching)
+    {
+        var isRequested = s.Host(switching.Host).Request?.Number == switching.Request;
+        return isRequested ? null : $"I3: {switching.Host} is powered off without an open request";
+    }
+
+    /// <summary>
+    /// I2: a watchdog is proof only for the boot that armed it. If two proofs are required, the device's is needed too. I3: a proof ends an
+    /// open request.
+    /// </summary>
+    private static string? CheckProof(ClusterState s, HostFenced fenced)
+    {
+        var host = s.Host(fenced.Host);
+        var isByWatchdog = fenced.Proof is { Method: WatchdogRules.Method };
+        if (isByWatchdog && host.Watchdog?.Incarnation != fenced.Incarnation)
+            return $"I2: {fenced.Host} is proven off by a watchdog that was not armed";
+
+        var needsTwo = fenced.Proof is { Method: not Proof.Person } && WatchdogRules.NeedsTwo(s, fenced.Host);
+        var hasTwo = host is { Request.Half: not null, Watchdog: not null };
+        if (needsTwo && !hasTwo) return $"I2: {fenced.Host} is proven off by one proof, two are required";
+
+        return host.Request?.Number == fenced.Request ? null : $"I3: {fenced.Host} is proven off for no open request";
+    }
+
+    private static bool IsOwnedByAnother(ClusterState s, VmName vm, MemberName host) => s.IsOwned(vm) && !s.Owns(host, vm);
+
+    private static bool HasUnarmedWatchdog(ClusterState s, MemberName host) =>
+        s.Config.Hosts.GetValueOrDefault(host)?.Watchdog is not null && s.Host(host).Watchdog is null;
 }
 
 /// <summary>An invariant is broken, which is a bug. The agent exits, and the other members carry on.</summary>
