@@ -1,66 +1,4 @@
-using System.Collections.Immutable;
-
 namespace ActorHa.Core;
-
-/// <summary>An input to the fencer of one host.</summary>
-public abstract record FenceMessage;
-
-/// <summary>The order that currently follows from the journal; null = none.</summary>
-public sealed record FenceOrdered(FenceOrder? Order) : FenceMessage;
-
-/// <summary>The host's newest boot according to the journal. Readings requested before it was learned prove nothing about it.</summary>
-/// <param name="Incarnation">That boot.</param>
-/// <param name="Levels">The number of configured fencing levels.</param>
-/// <param name="Timers">The timers in force.</param>
-/// <param name="AgentLost">
-/// Whether a host that responds is powered off anyway once its agent has been down for <c>agent-grace</c>. This is not part of the order,
-/// so that a changed policy does not execute the order again.
-/// </param>
-public sealed record FenceTarget(Incarnation Incarnation, int Levels, Timers Timers, bool AgentLost) : FenceMessage
-{
-    /// <summary>The message for a host's fencer after the state has changed.</summary>
-    public static FenceTarget Of(ClusterState s, MemberName host)
-    {
-        var levels = s.Config.Hosts.GetValueOrDefault(host)?.Fencing.Length ?? 0;
-        return new(s.Host(host).Joined, levels, s.Config.Timers, s.Config.Policies.FenceWhenAgentLost);
-    }
-}
-
-/// <summary>A reading of all plugs of the level: off only when all are off.</summary>
-public sealed record PowerRead(Instant Asked, PowerReading Reading) : FenceMessage;
-
-/// <summary>The outcome of a power command.</summary>
-/// <param name="Answered">It cannot take effect later: it was acknowledged, refused, or never sent.</param>
-/// <param name="Refused">The device refused it, or it was not sent.</param>
-/// <param name="Detail">Text for the operator.</param>
-public sealed record SetDone(bool Answered, bool Refused, string Detail) : FenceMessage;
-
-/// <summary>How long a reading took in the newest check of the host's fencing.</summary>
-public sealed record DeviceMeasured(TimeSpan RoundTrip) : FenceMessage;
-
-/// <summary>The failure detector's view of the host.</summary>
-public sealed record TargetSeen(PeerView View) : FenceMessage;
-
-/// <summary>Time has passed.</summary>
-public sealed record FenceTick : FenceMessage;
-
-/// <summary>An effect for the fencer's actor to execute.</summary>
-public abstract record FenceEffect;
-
-/// <summary>Force the level's plugs off, with the timestamp of the <see cref="FenceSwitching"/> entry.</summary>
-public sealed record SendPowerOff(int Level, long Switch) : FenceEffect;
-
-/// <summary>Switch the level's plugs on.</summary>
-public sealed record SendPowerOn(int Level) : FenceEffect;
-
-/// <summary>Read the level's plugs.</summary>
-public sealed record ReadPower(int Level) : FenceEffect;
-
-/// <summary>Send a <see cref="FenceTick"/> after this time.</summary>
-public sealed record WakeFencer(TimeSpan After) : FenceEffect;
-
-/// <summary>Report to the decision loop.</summary>
-public sealed record SayFence(FencerReport Report) : FenceEffect;
 
 /// <summary>
 /// The state machine of one host's fencer. It sends a power-off command, then needs two "off" readings: the second requested after the
@@ -69,77 +7,63 @@ public sealed record SayFence(FencerReport Report) : FenceEffect;
 /// </summary>
 public sealed class FenceExecutor(Timers timers, Instant started)
 {
-    private const int RoundsBeforeNextSet = 3;
     private const string OnlyItsAgent = "it responds, only its agent is down";
 
     /// <summary>
     /// A power supply shuts down within tenths of a second, so the device is polled faster for this long after a command.
     /// </summary>
-    private static readonly TimeSpan Eager = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan EagerPause = TimeSpan.FromMilliseconds(50);
-
-    // The target, as the journal and the failure detector know it.
-    private Timers _timers = timers;
-    private int _levels = 1;
-    private bool _agentLost;
-    private Incarnation _life;
-    private Instant _lifeLearned = started;
-    private PeerView _seen = PeerView.Unheard;
+    private static readonly TimeSpan FastPollingLasts = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FastPollingPause = TimeSpan.FromMilliseconds(50);
 
     private readonly DeviceSpeed _speed = new();
+    private readonly PowerCommandLog _commands = new();
+    private readonly RepeatSchedule _repeats = new();
 
-    /// <summary>The current order, and when it began.</summary>
+    /// <summary>The effects of the message that is being handled.</summary>
+    private List<FenceEffect> _effects = [];
+
+    // The target as the journal knows it, when its newest boot was learned, and the failure detector's view of it.
+    private FenceTarget _target = new(Incarnation.None, Levels: 1, timers, AgentLost: false);
+    private Instant _bootLearnedAt = started;
+    private PeerView _peer = PeerView.Unheard;
+
+    // The current order, when it began, and whether it is finished or abandoned, so that nothing more is sent.
     private FenceOrder? _order;
-    private Instant _ordered;
+    private Instant _orderedAt;
+    private bool _isDone;
 
-    /// <summary>The order is finished or abandoned, so nothing more is sent; and the report on the last order that ended.</summary>
-    private bool _done;
-    private FencerReport? _told;
+    /// <summary>The report on the last order that ended.</summary>
+    private FencerReport? _lastReport;
 
-    /// <summary>An order that arrived while a command was in flight. Null can mean that the order was revoked.</summary>
-    private FenceOrder? _next;
-    private bool _waits;
+    /// <summary>An order, or its revocation, that arrived while a command was in flight.</summary>
+    private FenceOrdered? _deferred;
 
-    /// <summary>
-    /// When this member was last stalled, or got an order decided while it heard nobody. It then waits for heartbeats before it sends.
-    /// </summary>
+    /// <summary>When this member was last stalled, or got an order that was decided while it heard nobody.</summary>
     private Instant? _lateAt;
 
-    /// <summary>The <see cref="FenceSwitching"/> entry whose commands are counted, over all levels.</summary>
-    private long _switch;
-    private int _sent;
-    private bool _unanswered;
+    private bool _isReading;
+    private Instant _nextReadAt;
 
-    /// <summary>Whether a command is in flight, and when the last one ended.</summary>
-    private bool _setOut;
-    private Instant _setBegan, _setEnded;
+    /// <summary>The first of two "off" readings. Any other reading, a sign of life and a new boot discard it.</summary>
+    private OffReading? _firstOff;
 
-    /// <summary>Whether a reading is in flight, and when the next one is due.</summary>
-    private bool _reading;
-    private Instant _readAt;
-
-    /// <summary>The first of two "off" readings.</summary>
-    private (Instant Asked, Instant Ended, PowerReading Reading)? _off;
-
-    /// <summary>
-    /// Rounds of readings since the last command, when the next round begins, and after how many the command is repeated.
-    /// </summary>
-    private int _rounds;
-    private Instant _nextRound;
-    private int _untilSet = RoundsBeforeNextSet;
-
-    /// <summary>For reports: the last answer, and how long after a command the device showed its effect.</summary>
-    private string _last = "";
-    private TimeSpan? _visible;
-
-    /// <summary>When the first command of this entry ended. Any later loss of power may be its effect.</summary>
-    private Instant? _firstEnded;
-
-    /// <summary>The device has accepted the last command, but its effect has not been seen yet.</summary>
-    private bool _isOnItsWay;
+    /// <summary>The device's last answer, for reports.</summary>
+    private string _lastAnswer = "";
 
     /// <summary>Whether it is powering the host off with a slow device, which other questions would then keep busy.</summary>
-    public bool NeedsDeviceAlone => Working && !_order!.SwitchOn && _speed.IsSlow(_timers);
+    public bool NeedsDeviceAlone => IsPoweringOff && _speed.IsSlow(Timers);
+
+    private Timers Timers => _target.Timers;
+
+    private FenceOrder Order => _order ?? throw new InvalidOperationException("the fencer has no order");
+
+    private bool IsWorking => _order is not null && !_isDone;
+
+    private bool IsPoweringOff => IsWorking && !Order.SwitchOn;
+
+    private bool IsDeviceBusy => _commands.IsInFlight || _isReading;
+
+    private int Level => Order.Level % Math.Max(1, _target.Levels);
 
     /// <summary>Processes a message, and returns the effects.</summary>
     /// <param name="message">The message.</param>
@@ -151,275 +75,318 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     /// </param>
     public IReadOnlyList<FenceEffect> Receive(FenceMessage message, Instant now, TimeSpan waited = default, PeerView? newest = null)
     {
-        var todo = new List<FenceEffect>();
+        _effects = [];
         if (waited > View.TooLate) _lateAt = now;
-        if (newest is not null && newest != _seen)
-        {
-            _seen = newest;
-            if (message is not TargetSeen) Seen(now, todo);
-        }
+        var hasQueuedView = newest is not null && newest != _peer;
+        if (hasQueuedView && message is not TargetSeen) OnPeerView(newest!, now);
+
         switch (message)
         {
-            case FenceTarget t:
-                (_levels, _timers, _agentLost) = (Math.Max(1, t.Levels), t.Timers, t.AgentLost);
-                if (t.Incarnation != _life) (_life, _lifeLearned, _off) = (t.Incarnation, now, null);
-                break;
-            case DeviceMeasured m:
-                _speed.Checked(m.RoundTrip);
-                break;
-            case FenceOrdered o:
-                Order(o.Order, now, todo);
-                break;
-            case TargetSeen t:
-                _seen = newest ?? t.View;
-                Seen(now, todo);
-                break;
-            case SetDone d:
-                _setOut = false;
-                _setEnded = now;
-                _unanswered |= !d.Answered;
-                _firstEnded ??= now;
-                _isOnItsWay = d is { Answered: true, Refused: false };
-                _last = d.Detail;
-                if (_waits)
-                {
-                    _waits = false;
-                    var before = todo.Count;
-                    Order(_next, now, todo);
-                    if (todo.Count > before || !Working) break;
-                }
-                if (!Working) break;
-                // A command that the device refuses (its timestamp has expired) needs a new FenceSwitching entry with a new timestamp.
-                if (d.Refused && !_order!.SwitchOn) { StandDown(todo, $"the device refused: {d.Detail}"); break; }
-                if (d.Answered && _sent == 1) Progress(now - _setBegan, now, todo);
-                Read(now, todo);
-                break;
-            case PowerRead r:
-                _reading = false;
-                Reading(r, now, todo);
-                break;
-            case FenceTick:
-                if (!Working || _setOut || _reading) break;
-                if (now >= _readAt) Read(now, todo);
-                // Without this, a timer that fires early would be the last one.
-                else todo.Add(new WakeFencer(_readAt - now));
-                break;
+            case FenceTarget target: OnTarget(target, now); break;
+            case DeviceMeasured measured: _speed.Checked(measured.RoundTrip); break;
+            case FenceOrdered ordered: OnOrdered(ordered, now); break;
+            case TargetSeen seen: OnPeerView(newest ?? seen.View, now); break;
+            case SetDone outcome: OnCommandEnded(outcome, now); break;
+            case PowerRead read: OnReading(read, now); break;
+            case FenceTick: OnTick(now); break;
         }
-        return todo;
+        return _effects;
     }
 
-    private bool Working => _order is not null && !_done;
+    private void OnTarget(FenceTarget target, Instant now)
+    {
+        if (target.Incarnation != _target.Incarnation)
+        {
+            _bootLearnedAt = now;
+            _firstOff = null;
+        }
+        _target = target;
+    }
 
-    private int Level => _order is null ? 0 : _order.Level % _levels;
-
-    private void Order(FenceOrder? order, Instant now, List<FenceEffect> todo)
+    private void OnOrdered(FenceOrdered ordered, Instant now)
     {
         // The effect of a command in flight is unknown until it ends, so the new order waits for that.
-        if (_setOut) { (_next, _waits) = (order, true); return; }
+        if (_commands.IsInFlight)
+        {
+            _deferred = ordered;
+            return;
+        }
+
+        var order = ordered.Order;
         if (order == _order) return;
-        if (Working && order?.Switch != _order!.Switch) StandDown(todo, "the command no longer applies");
-        // Only for a new order, not for the next level of the current one.
-        if (order is { Listen: true } && order.Switch != _order?.Switch) _lateAt = now;
+        var isOfAnotherEntry = order?.Switch != _order?.Switch;
+        if (isOfAnotherEntry && IsWorking) StandDown("the command no longer applies");
+        if (isOfAnotherEntry && order is { Listen: true }) _lateAt = now;
         _order = order;
         if (order is null) return;
-        // An order is revoked while there is no quorum, and may return before its end is recorded. Nobody would know of a command sent
-        // after "all were answered" (rule 15), so continuing needs a new entry.
-        if (!order.SwitchOn && _told is { } told && (told.Switch, told.Level) == (order.Switch, order.Level)) { Tell(todo, told); return; }
-        Begin(order, now);
-        if (_seen.Verdict is Verdict.Alive && order is { StandDown: true, SwitchOn: false })
-            StandDown(todo, "it is seen alive before the first power-off command");
-        else if (Spares(now)) StandDown(todo, OnlyItsAgent);
-        else if (Listens(now))
-        {
-            // One round is enough: the command is sent as soon as the wait for heartbeats is over.
-            _untilSet = 1;
-            Later(_timers.Settle, now, todo);
-        }
-        else Set(now, todo);
+
+        // A power-off that has ended needs a new entry to go on (rule 15):
+        // 1. Quorum is lost, which revokes the order. The fencer reports that all its commands were answered.
+        // 2. Quorum returns before that report is recorded, and the order returns with it.
+        // 3. The report is recorded. Nobody would know of a command that was sent in step 2.
+        var hasEnded = _lastReport?.Switch == order.Switch && _lastReport.Level == order.Level;
+        if (hasEnded && !order.SwitchOn) Finish(_lastReport!);
+        else Begin(order, now);
     }
 
     /// <summary>Begins an order, or its next level.</summary>
     private void Begin(FenceOrder order, Instant now)
     {
-        _ordered = now;
-        _done = false;
-        _rounds = 0;
-        _nextRound = now;
-        _untilSet = RoundsBeforeNextSet;
-        var goesOn = order.Switch == _switch;
-        if (goesOn)
+        _orderedAt = now;
+        _isDone = false;
+        _repeats.Restart(now);
+
+        // The commands of the previous level still count, but its readings were about other plugs.
+        var isNextLevel = order.Switch == _commands.Entry;
+        if (isNextLevel) _firstOff = null;
+        else _commands.Restart(order.Switch);
+
+        var isAlive = _peer.Verdict is Verdict.Alive && order is { StandDown: true, SwitchOn: false };
+        if (isAlive) StandDown("it is seen alive before the first power-off command");
+        else if (IsOnlyAgentDown(now)) StandDown(OnlyItsAgent);
+        else if (AwaitsHeartbeats(now))
         {
-            // Commands of the previous level still count, but its readings were about other plugs.
-            _off = null;
+            _repeats.MakeDueAfterOneRound();
+            ReadLater(Timers.Settle, now);
+        }
+        else SendCommand(now);
+    }
+
+    private void SendCommand(Instant now)
+    {
+        _commands.Begin(now);
+        if (_commands.Count == 1) ReportProgress(TimeSpan.Zero, now);
+        _effects.Add(Order.SwitchOn ? new SendPowerOn(Level) : new SendPowerOff(Level, Order.Switch));
+    }
+
+    private void OnCommandEnded(SetDone outcome, Instant now)
+    {
+        _commands.End(outcome, now);
+        _lastAnswer = outcome.Detail;
+        if (TryTakeDeferredOrder(now) || !IsWorking) return;
+
+        // A command that the device refuses (its timestamp has expired) needs a new FenceSwitching entry with a new timestamp.
+        if (outcome.Refused && IsPoweringOff)
+        {
+            StandDown($"the device refused: {outcome.Detail}");
             return;
         }
-        _switch = order.Switch;
-        _sent = 0;
-        _unanswered = false;
-        _visible = null;
-        _firstEnded = null;
-        _isOnItsWay = false;
+
+        if (outcome.Answered && _commands.Count == 1) ReportProgress(now - _commands.LastBegan, now);
+        Read(now);
     }
 
-    /// <summary>The order has come a step further, by a call that took so long. A fast device is done before anybody takes over.</summary>
-    private void Progress(TimeSpan took, Instant now, List<FenceEffect> todo)
+    /// <summary>Returns whether a deferred order has changed what the fencer does.</summary>
+    private bool TryTakeDeferredOrder(Instant now)
     {
-        _speed.Answered(took);
-        if (!NeedsDeviceAlone) return;
-        var call = _speed.Call(_timers);
-        var report = new FencerReport(
-            _order!.Switch, _order.Level, FencerOutcome.Working, _sent, false, null, $"its device takes {Spans.Of(call)} for a call");
-        todo.Add(new SayFence(report with { NextStepBy = now + (call * 2) }));
+        if (_deferred is not { } deferred) return false;
+        _deferred = null;
+        var effectsBefore = _effects.Count;
+        OnOrdered(deferred, now);
+        return _effects.Count > effectsBefore;
     }
 
-    private void Set(Instant now, List<FenceEffect> todo)
+    private void OnTick(Instant now)
     {
-        (_setOut, _setBegan) = (true, now);
-        if (++_sent == 1) Progress(TimeSpan.Zero, now, todo);
-        todo.Add(_order!.SwitchOn ? new SendPowerOn(Level) : new SendPowerOff(Level, _order.Switch));
+        if (!IsWorking || IsDeviceBusy) return;
+
+        // A timer that fires early is set again, or it would be the last one.
+        if (now < _nextReadAt) _effects.Add(new WakeFencer(_nextReadAt - now));
+        else Read(now);
     }
 
-    private void Read(Instant now, List<FenceEffect> todo)
+    private void Read(Instant now)
     {
-        if (_reading || _setOut) return;
+        if (IsDeviceBusy) return;
+
         // The second reading is requested no sooner than settle after the first.
-        var due = _off is { } first ? first.Ended + _timers.Settle : now;
-        if (now < due) { Later(due - now, now, todo); return; }
-        _reading = true;
-        todo.Add(new ReadPower(Level));
+        var due = _firstOff is { } first ? first.Ended + Timers.Settle : now;
+        if (now < due)
+        {
+            ReadLater(due - now, now);
+            return;
+        }
+
+        _isReading = true;
+        _effects.Add(new ReadPower(Level));
     }
 
-    private void Reading(PowerRead r, Instant now, List<FenceEffect> todo)
+    private void ReadLater(TimeSpan pause, Instant now)
     {
-        _last = $"{r.Reading.Power} ({r.Reading.Detail})";
-        var off = r.Reading.Power == Power.Off && r.Asked >= _lifeLearned && !(_seen.HeardAt >= r.Asked);
-        if (!Working)
+        _nextReadAt = now + pause;
+        _effects.Add(new WakeFencer(pause));
+    }
+
+    private void OnReading(PowerRead read, Instant now)
+    {
+        _isReading = false;
+        _lastAnswer = $"{read.Reading.Power} ({read.Reading.Detail})";
+        if (!IsWorking)
         {
-            // The failure detector requested this reading during a silence. It can be the first of two if it is newer than the host's join.
-            _off = off ? Keep(r, now) : null;
+            // The failure detector requested this reading during a silence. It can be the first of the two.
+            Remember(read, now);
             return;
         }
-        if (_setOut) return;
-        if (_order!.SwitchOn)
-        {
-            if (r.Reading.Power == Power.On) Say(todo, FencerOutcome.Proven, "reads on");
-            else Again(now, todo);
-            return;
-        }
+
+        if (_commands.IsInFlight) return;
+        if (IsPoweringOff) OnReadingAfterPowerOff(read, now);
+        else if (read.Reading.Power == Power.On) Finish(ReportOf(FencerOutcome.Proven, "reads on"));
+        else TryAgain(now);
+    }
+
+    private void OnReadingAfterPowerOff(PowerRead read, Instant now)
+    {
         // No reading is proof before the first command, because anybody could be powering the host on.
-        if (!off || _sent == 0) { _off = off ? Keep(r, now) : null; Again(now, todo); return; }
-        if (_off is { } first && first.Reading.Source == r.Reading.Source && r.Asked >= first.Ended + _timers.Settle && r.Asked >= _setEnded)
+        if (!ShowsOff(read) || _commands.Count == 0)
         {
-            Tell(todo, new FencerReport(
-                _order.Switch,
-                _order.Level,
-                FencerOutcome.Proven,
-                _sent,
-                !_unanswered,
-                Proof(first.Reading, r.Reading, first.Ended, now),
-                _last)
-            {
-                StrikesFor = StrikesFor,
-            });
+            Remember(read, now);
+            TryAgain(now);
             return;
         }
-        if (_sent > 0 && r.Asked - _firstEnded is { Ticks: >= 0 } visible) _visible ??= visible;
-        _isOnItsWay = false;
-        if (_off is null) Progress(now - r.Asked, now, todo);
-        _off = Keep(r, now);
-        Read(now, todo);
-    }
 
-    /// <summary>If several commands were sent, each may take as long as the first.</summary>
-    private TimeSpan StrikesFor => _sent > 1 ? _visible.GetValueOrDefault() : TimeSpan.Zero;
-
-    private (Instant, Instant, PowerReading) Keep(PowerRead r, Instant now) =>
-        _off is { } first && first.Reading.Source == r.Reading.Source ? first : (r.Asked, now, r.Reading);
-
-    private Proof Proof(PowerReading first, PowerReading second, Instant firstAt, Instant now) => new(Core.Proof.Device,
-        [
-            $"request {_order!.Request}, power-off entry {_order.Switch}, {_sent} power command(s)",
-            $"off: {first.Detail} [{first.Source}]",
-            $"off again after {(now - firstAt).TotalMilliseconds:0} ms: {second.Detail} [{second.Source}]",
-        ],
-        _visible);
-
-    private void Again(Instant now, List<FenceEffect> todo)
-    {
-        // Readings less than settle apart count as one round, so faster polling does not repeat the command sooner.
-        if (now >= _nextRound) (_rounds, _nextRound) = (_rounds + 1, now + _timers.Settle);
-        if (Listens(now)) { Later(_timers.Settle, now, todo); return; }
-        if (now - _ordered > _speed.LevelTimeout(_timers) * (1 + Math.Min(_order!.Level, 8)))
+        if (_firstOff is { } first && Confirms(first, read))
         {
-            Say(todo, FencerOutcome.LevelFailed, $"{_sent} power command(s) in {(now - _ordered).TotalSeconds:0} s, last reading {_last}");
+            FinishWithProof(first, read.Reading, now);
             return;
         }
-        // An accepted command is given time to work, because a second one could take effect after the proof.
-        if (_rounds >= _untilSet && !(_isOnItsWay && !_order.SwitchOn && now - _setEnded < PendingPowerOff.Sluggish))
+
+        _commands.NoteEffect(read.Asked);
+        if (_firstOff is null) ReportProgress(now - read.Asked, now);
+        Remember(read, now);
+        Read(now);
+    }
+
+    /// <summary>An "off" counts only if it was requested after the host's newest join, and after its last sign of life.</summary>
+    private bool ShowsOff(PowerRead read) =>
+        read.Reading.Power == Power.Off
+        && read.Asked >= _bootLearnedAt
+        && !(_peer.HeardAt >= read.Asked);
+
+    private bool Confirms(OffReading first, PowerRead second) =>
+        second.Reading.Source == first.Reading.Source
+        && second.Asked >= first.Ended + Timers.Settle
+        && second.Asked >= _commands.LastEnded;
+
+    private void Remember(PowerRead read, Instant now)
+    {
+        if (!ShowsOff(read)) _firstOff = null;
+        else if (_firstOff is null || _firstOff.Reading.Source != read.Reading.Source) _firstOff = new(read.Asked, now, read.Reading);
+    }
+
+    /// <summary>The host is not in the ordered state yet: reads again, repeats the command, or gives the level up.</summary>
+    private void TryAgain(Instant now)
+    {
+        _repeats.CountReading(now, Timers.Settle);
+        var elapsed = now - _orderedAt;
+        var levelTimeout = _speed.LevelTimeout(Timers) * (1 + Math.Min(Order.Level, 8));
+
+        // An accepted power-off is given time to work, because a second one could take effect after the proof.
+        var mayStillWork = IsPoweringOff && _commands.MayStillWork(now);
+
+        if (AwaitsHeartbeats(now)) ReadLater(Timers.Settle, now);
+        else if (elapsed > levelTimeout)
+            FailLevel($"{_commands.Count} power command(s) in {elapsed.TotalSeconds:0} s, last reading {_lastAnswer}");
+        else if (_repeats.IsDue && !mayStillWork) RepeatCommand(now);
+        else ReadLater(PollingPause(now), now);
+    }
+
+    /// <summary>The blade may have powered itself on, or the command was lost.</summary>
+    private void RepeatCommand(Instant now)
+    {
+        // A host that is heard this long after the command is alive, and can dispute the request.
+        if (IsStoppedBySignOfLife(since: _commands.LastEnded + Timers.DevicePatience))
         {
-            // The command was acknowledged but had no effect. A host that is heard this much later is alive, and can dispute the request.
-            if (_order.StandDown && LivesSince(_setEnded + _timers.DevicePatience))
-            {
-                StandDown(todo, "it is seen alive long after the device acknowledged the power-off");
-                return;
-            }
-            // The blade may have powered itself on, or the command was lost. Repeat it, each time after twice as many rounds.
-            (_rounds, _nextRound, _untilSet) = (0, now, _sent == 0 ? RoundsBeforeNextSet : _untilSet * 2);
-            Set(now, todo);
+            StandDown("it is seen alive long after the device acknowledged the power-off");
             return;
         }
-        Later(!_order.SwitchOn && now - _setEnded < Eager && EagerPause < _timers.Settle ? EagerPause : _timers.Settle, now, todo);
+
+        if (_commands.Count == 0) _repeats.Restart(now);
+        else _repeats.BackOff(now);
+        SendCommand(now);
     }
 
-    private void Later(TimeSpan pause, Instant now, List<FenceEffect> todo)
+    private TimeSpan PollingPause(Instant now)
     {
-        _readAt = now + pause;
-        todo.Add(new WakeFencer(pause));
+        var isJustAfterPowerOff = IsPoweringOff && now - _commands.LastEnded < FastPollingLasts;
+        return isJustAfterPowerOff && FastPollingPause < Timers.Settle ? FastPollingPause : Timers.Settle;
     }
 
-    private void Seen(Instant now, List<FenceEffect> todo)
+    private void OnPeerView(PeerView peer, Instant now)
     {
-        if (_off is { } off)
-        {
-            // The host received our heartbeat after it was read as off: the device is wrong, or the slot is another host's.
-            if (_seen.HearsUs > off.Ended) _off = null;
-            if (_off is null && Working && !_order!.SwitchOn)
-            {
-                Say(
-                    todo,
-                    FencerOutcome.LevelFailed,
-                    $"the device reports power off, but the host responded after that: the device or the slot is wrong ({_last})");
-                return;
-            }
-            if (_seen.HeardAt >= off.Asked) _off = null;
-        }
-        if (Working && _order!.StandDown && LivesSince(_ordered) && (_sent == 0 || (_unanswered && !_setOut)))
-            StandDown(todo, "it is seen alive after unacknowledged power-off commands");
-        else if (Working && Spares(now)) StandDown(todo, OnlyItsAgent);
+        _peer = peer;
+
+        // If the host received our heartbeat after it was read as off, the device is wrong, or the slot is another host's.
+        var isDeviceWrong = peer.HearsUs > _firstOff?.Ended;
+        var wasHeardSinceReading = peer.HeardAt >= _firstOff?.Asked;
+        if (isDeviceWrong || wasHeardSinceReading) _firstOff = null;
+        if (!IsWorking) return;
+
+        var isUnacknowledged = _commands is { Count: 0 } or { AreAllAnswered: false, IsInFlight: false };
+        if (isDeviceWrong && IsPoweringOff)
+            FailLevel($"the device reports power off, but the host responded after that: the device or the slot is wrong ({_lastAnswer})");
+        else if (isUnacknowledged && IsStoppedBySignOfLife(since: _orderedAt))
+            StandDown("it is seen alive after unacknowledged power-off commands");
+        else if (IsOnlyAgentDown(now)) StandDown(OnlyItsAgent);
     }
 
     /// <summary>
-    /// Whether the fencer only reads for now. After a stall or a loss of all heartbeats, a sign of life may still be about to arrive.
+    /// After a stall or a loss of all heartbeats, a sign of life may be about to arrive. Meanwhile the fencer only reads.
     /// </summary>
-    private bool Listens(Instant now) => _order is { StandDown: true, SwitchOn: false } && now - _lateAt < _timers.SuspectAfter;
+    private bool AwaitsHeartbeats(Instant now) => Order is { StandDown: true, SwitchOn: false } && now - _lateAt < Timers.SuspectAfter;
 
     /// <summary>
     /// Whether to hold back the first command because another process of the host responds, and the policy does not fence for its lost
-    /// agent. The rules would not order it now (LostHosts.IsGone), and the order may date from before a stall.
+    /// agent. <see cref="LostHosts.IsGone"/> would not order that command now, and the order may date from before a stall.
     /// </summary>
-    private bool Spares(Instant now) => _order is { StandDown: true } && _sent == 0 && _seen.Verdict == Verdict.AgentSilent
-        && !(_agentLost && now - (_seen.AgentAwaySince ?? _lifeLearned) > _timers.AgentGrace);
-
-    private bool LivesSince(Instant since) => _seen.Verdict is Verdict.Alive or Verdict.Degraded && _seen.HeardAt > since;
-
-    private void StandDown(List<FenceEffect> todo, string why) => Say(todo, FencerOutcome.StoodDown, why);
-
-    private void Say(List<FenceEffect> todo, FencerOutcome outcome, string detail) =>
-        Tell(todo, new FencerReport(_order!.Switch, _order.Level, outcome, _sent, !_unanswered, null, detail));
-
-    private void Tell(List<FenceEffect> todo, FencerReport report)
+    private bool IsOnlyAgentDown(Instant now)
     {
-        (_done, _told) = (true, report);
-        todo.Add(new SayFence(report));
+        if (!Order.StandDown || _commands.Count > 0) return false;
+        var downFor = now - (_peer.AgentAwaySince ?? _bootLearnedAt);
+        var isFencedByPolicy = _target.AgentLost && downFor > Timers.AgentGrace;
+        return _peer.Verdict == Verdict.AgentSilent && !isFencedByPolicy;
     }
+
+    private bool IsStoppedBySignOfLife(Instant since) =>
+        Order.StandDown
+        && _peer.IsHeard
+        && _peer.HeardAt > since;
+
+    /// <summary>Only a slow device's steps are reported. A fast device is done before another member takes over.</summary>
+    private void ReportProgress(TimeSpan callTook, Instant now)
+    {
+        _speed.Answered(callTook);
+        if (!NeedsDeviceAlone) return;
+        var call = _speed.Call(Timers);
+        var report = ReportOf(FencerOutcome.Working, $"its device takes {Spans.Of(call)} for a call");
+        _effects.Add(new SayFence(report with { AllAnswered = false, NextStepBy = now + (call * 2) }));
+    }
+
+    private void FinishWithProof(OffReading first, PowerReading second, Instant now)
+    {
+        var proof = new Proof(
+            Proof.Device,
+            [
+                $"request {Order.Request}, power-off entry {Order.Switch}, {_commands.Count} power command(s)",
+                $"off: {first.Reading.Detail} [{first.Reading.Source}]",
+                $"off again after {(now - first.Ended).TotalMilliseconds:0} ms: {second.Detail} [{second.Source}]",
+            ],
+            _commands.TookEffectAfter);
+        Finish(ReportOf(FencerOutcome.Proven, _lastAnswer) with { Proof = proof, StrikesFor = _commands.MayCutPowerFor });
+    }
+
+    private void StandDown(string why) => Finish(ReportOf(FencerOutcome.StoodDown, why));
+
+    private void FailLevel(string why) => Finish(ReportOf(FencerOutcome.LevelFailed, why));
+
+    private FencerReport ReportOf(FencerOutcome outcome, string detail) =>
+        new(Order.Switch, Order.Level, outcome, _commands.Count, _commands.AreAllAnswered, null, detail);
+
+    private void Finish(FencerReport report)
+    {
+        _isDone = true;
+        _lastReport = report;
+        _effects.Add(new SayFence(report));
+    }
+
+    private sealed record OffReading(Instant Asked, Instant Ended, PowerReading Reading);
 }

@@ -1,0 +1,61 @@
+namespace ActorHa.Core;
+
+/// <summary>An input to the fencer of one host.</summary>
+public abstract record FenceMessage;
+
+/// <summary>The order that currently follows from the journal; null = none.</summary>
+public sealed record FenceOrdered(FenceOrder? Order) : FenceMessage;
+
+/// <summary>The host's newest boot according to the journal. Readings requested before it was learned prove nothing about it.</summary>
+/// <param name="Incarnation">That boot.</param>
+/// <param name="Levels">The number of configured fencing levels.</param>
+/// <param name="Timers">The timers in force.</param>
+/// <param name="AgentLost">
+/// Whether a host that responds is powered off anyway once its agent has been down for <c>agent-grace</c>. This is not part of the order,
+/// so that a changed policy does not execute the order again.
+/// </param>
+public sealed record FenceTarget(Incarnation Incarnation, int Levels, Timers Timers, bool AgentLost) : FenceMessage
+{
+    /// <summary>The message for a host's fencer after the state has changed.</summary>
+    public static FenceTarget Of(ClusterState s, MemberName host)
+    {
+        var levels = s.Config.Hosts.GetValueOrDefault(host)?.Fencing.Length ?? 0;
+        return new(s.Host(host).Joined, levels, s.Config.Timers, s.Config.Policies.FenceWhenAgentLost);
+    }
+}
+
+/// <summary>A reading of all plugs of the level: off only when all are off.</summary>
+public sealed record PowerRead(Instant Asked, PowerReading Reading) : FenceMessage;
+
+/// <summary>The outcome of a power command.</summary>
+/// <param name="Answered">It cannot take effect later: it was acknowledged, refused, or never sent.</param>
+/// <param name="Refused">The device refused it, or it was not sent.</param>
+/// <param name="Detail">Text for the operator.</param>
+public sealed record SetDone(bool Answered, bool Refused, string Detail) : FenceMessage;
+
+/// <summary>How long a reading took in the newest check of the host's fencing.</summary>
+public sealed record DeviceMeasured(TimeSpan RoundTrip) : FenceMessage;
+
+/// <summary>The failure detector's view of the host.</summary>
+public sealed record TargetSeen(PeerView View) : FenceMessage;
+
+/// <summary>Time has passed.</summary>
+public sealed record FenceTick : FenceMessage;
+
+/// <summary>An effect for the fencer's actor to execute.</summary>
+public abstract record FenceEffect;
+
+/// <summary>Force the level's plugs off, with the timestamp of the <see cref="FenceSwitching"/> entry.</summary>
+public sealed record SendPowerOff(int Level, long Switch) : FenceEffect;
+
+/// <summary>Switch the level's plugs on.</summary>
+public sealed record SendPowerOn(int Level) : FenceEffect;
+
+/// <summary>Read the level's plugs.</summary>
+public sealed record ReadPower(int Level) : FenceEffect;
+
+/// <summary>Send a <see cref="FenceTick"/> after this time.</summary>
+public sealed record WakeFencer(TimeSpan After) : FenceEffect;
+
+/// <summary>Report to the decision loop.</summary>
+public sealed record SayFence(FencerReport Report) : FenceEffect;
