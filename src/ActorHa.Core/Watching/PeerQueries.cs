@@ -1,0 +1,111 @@
+namespace ActorHa.Core;
+
+/// <summary>
+/// Says when a <see cref="PeerFailureDetector"/> probes its peer and reads its power. Silence, a late heartbeat and a hint each have their
+/// own rate limit. A query counts as sent when it is returned.
+/// </summary>
+internal sealed class PeerQueries
+{
+    /// <summary>A silent peer is queried this often.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(400);
+
+    /// <summary>A heartbeat that is merely late must not keep a fence device busy: early readings take a twentieth of its time.</summary>
+    private const int EarlyPauseFactor = 20;
+
+    private static readonly TimeSpan MinEarlyPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxEarlyPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HintInterval = TimeSpan.FromSeconds(1);
+
+    // When each kind of query was last sent.
+    private Instant? _readAt;
+    private Instant? _probedAt;
+    private Instant? _readEarlyAt;
+    private Instant? _probedEarlyAt;
+    private Instant? _hintedAt;
+
+    /// <summary>The time between two early readings.</summary>
+    private TimeSpan _earlyPause;
+
+    /// <summary>The answered power reading that was requested last.</summary>
+    public PowerAnswered? LastPower { get; private set; }
+
+    /// <summary>The first of these times that is still to come, but at most <see cref="Interval"/> from now.</summary>
+    public static Instant EarliestAfter(Instant now, ReadOnlySpan<Instant?> times)
+    {
+        var earliest = now + Interval;
+        foreach (var time in times)
+            if (time > now && time < earliest) earliest = time.Value;
+        return earliest;
+    }
+
+    public Instant NextDue(Instant now) => EarliestAfter(
+        now, [_readAt + Interval, _probedAt + Interval, _readEarlyAt + MinEarlyPause, _readEarlyAt + _earlyPause, _readEarlyAt + Interval]);
+
+    public void MakeProbeDue() => _probedAt = null;
+
+    public void ForgetEarlyReading() => _readEarlyAt = null;
+
+    public void OnPowerRead(PowerAnswered power, Instant now)
+    {
+        if (!power.Asked.IsNewerThan(LastPower?.Asked)) return;
+        LastPower = power;
+        if (power.Reading.Power == Power.Unknown) return;
+
+        var pause = (now - power.Asked) * EarlyPauseFactor;
+        _earlyPause = TimeSpan.FromTicks(Math.Clamp(pause.Ticks, MinEarlyPause.Ticks, MaxEarlyPause.Ticks));
+    }
+
+    /// <summary>The queries before look-after ends. An early "off" is the first of the proof's two readings, which saves time.</summary>
+    public WatchAsk ForLateHeartbeat(Instant now, Instant lastSign)
+    {
+        var queries = WatchAsk.None;
+        var wasProbed = _probedEarlyAt > lastSign;
+        if (!wasProbed)
+        {
+            _probedEarlyAt = now;
+            queries |= WatchAsk.Probe;
+        }
+
+        if (now - _readEarlyAt < _earlyPause || HasEarlyReading(now, lastSign)) return queries;
+        _readEarlyAt = now;
+        _earlyPause = MaxEarlyPause;
+        return queries | WatchAsk.Power;
+    }
+
+    public WatchAsk ForSilence(Instant now, Instant lastSign, bool isHost)
+    {
+        var queries = WatchAsk.None;
+        var needsReading = isHost && !HasEarlyReading(now, lastSign);
+        if (needsReading && !IsCurrent(_readAt))
+        {
+            _readAt = now;
+            queries |= WatchAsk.Power;
+        }
+
+        if (IsCurrent(_probedAt)) return queries;
+        _probedAt = now;
+        return queries | WatchAsk.Probe;
+
+        bool IsCurrent(Instant? sent) => sent >= lastSign && now - sent < Interval;
+    }
+
+    /// <summary>
+    /// Queries at once, so that the results are ready when look-after ends. These queries are counted separately, because a forged hint
+    /// must not postpone those that silence triggers.
+    /// </summary>
+    public WatchAsk ForHint(Instant now, bool isHost)
+    {
+        if (now - _hintedAt < HintInterval) return WatchAsk.None;
+        _hintedAt = now;
+        return isHost ? WatchAsk.Power | WatchAsk.Probe : WatchAsk.Probe;
+    }
+
+    /// <summary>Whether the early reading is in flight or has said "off". After any other answer the power may have gone since.</summary>
+    private bool HasEarlyReading(Instant now, Instant lastSign)
+    {
+        var isRecent = _readEarlyAt > lastSign && now - _readEarlyAt < Interval;
+        if (!isRecent) return false;
+        var isInFlight = LastPower is null || LastPower.Asked < _readEarlyAt;
+        return isInFlight || LastPower!.Reading.Power == Power.Off;
+    }
+}
