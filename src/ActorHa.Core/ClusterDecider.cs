@@ -40,7 +40,7 @@ public static class ClusterDecider
         (DrillRules.Step, Modes.Protected),
         (WatchdogDrillRules.Step, Modes.Protected),
         (WatchdogDrillRules.Void, Modes.Protected),
-        (FenceRules.Arm, Modes.All),
+        (ArmingRules.Arm, Modes.All),
         (WatchdogRules.Arm, Modes.Protected),
         (ObserveRules.Disarm, Modes.Observing),
         (ObserveRules.GiveBack, Modes.Observing),

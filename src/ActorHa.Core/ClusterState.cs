@@ -123,16 +123,17 @@ public sealed record ClusterState
     public VmState Vm(VmName vm) => Vms.GetValueOrDefault(vm) ?? VmState.New;
 
     /// <summary>Changes one host.</summary>
-    public ClusterState With(MemberName host, Func<HostState, HostState> change) => this with { Hosts = Hosts.SetItem(host, change(Host(host))) };
+    public ClusterState With(MemberName host, Func<HostState, HostState> change) =>
+        this with { Hosts = Hosts.SetItem(host, change(Host(host))) };
 
     /// <summary>Changes one VM.</summary>
     public ClusterState With(VmName vm, Func<VmState, VmState> change) => this with { Vms = Vms.SetItem(vm, change(Vm(vm))) };
 
     /// <summary>Whether that boot of the host has ended. By rule 5, a proof applies to one boot.</summary>
-    public bool IsOver(MemberName host, Incarnation life)
+    public bool IsOver(MemberName host, Incarnation boot)
     {
         var h = Host(host);
-        return life <= h.Over || life < h.Joined || life <= h.Forgotten;
+        return boot <= h.Over || boot < h.Joined || boot <= h.Forgotten;
     }
 
     /// <summary>Whether the VM has an owner whose boot has not ended. It may then not be assigned to another host.</summary>
@@ -159,7 +160,8 @@ public sealed record ClusterState
     public bool HasProbes(VmName vm) => Config.Vms.GetValueOrDefault(vm)?.Health?.Probes.IsEmpty == false;
 
     /// <summary>Whether <paramref name="host"/> owns the VM in its newest boot.</summary>
-    public bool Owns(MemberName host, VmName vm) => Vm(vm).Owner is { } o && o.Host == host && o.Incarnation == Host(host).Joined && !IsOver(host, o.Incarnation);
+    public bool Owns(MemberName host, VmName vm) =>
+        Vm(vm).Owner is { } o && o.Host == host && o.Incarnation == Host(host).Joined && !IsOver(host, o.Incarnation);
 
     /// <summary>Whether memory that was saved on this host is current. An owner that was lost may have resumed it unrecorded.</summary>
     public bool MayRestore(VmName vm, MemberName host) => Vm(vm).SavedOn == host && (Vm(vm).Owner is null || IsOwned(vm));

@@ -164,9 +164,10 @@ internal sealed class Derived(ClusterState state)
 
     /// <summary>Where VMs go, see <see cref="Placer"/>.</summary>
     public Plan Plan(IReadOnlySet<MemberName> usable) => (_plan is { } p && p.Usable.SetEquals(usable) ? p
-        : _plan = new([.. usable], Placer.Work(state, usable))).Plan;
+        : _plan = new([.. usable], PlanBuilder.Build(state, usable))).Plan;
 
-    private SeenBy SeenOn(View v) => _seen is { } seen && seen.Self == v.Self && ReferenceEquals(seen.Vms, v.Vms) ? seen : _seen = WorkSeen(v);
+    private SeenBy SeenOn(View v) =>
+        _seen is { } seen && seen.Self == v.Self && ReferenceEquals(seen.Vms, v.Vms) ? seen : _seen = WorkSeen(v);
 
     // Separate methods, because a lambda's closure is allocated on entering its method, even if the value is already cached.
     private OthersOf WorkOthers(MemberName self) => new(self, Array.FindAll(Configured, h => h.Host != self));
@@ -268,6 +269,7 @@ internal sealed record Plan(ImmutableArray<Placed> Placed, ImmutableSortedDictio
 internal static class Lookup
 {
     /// <summary>The value, or the default.</summary>
-    public static TValue? GetValueOrDefault<TKey, TValue>(this ImmutableSortedDictionary<TKey, TValue> among, TKey key) where TKey : notnull =>
+    public static TValue? GetValueOrDefault<TKey,
+    TValue>(this ImmutableSortedDictionary<TKey, TValue> among, TKey key) where TKey : notnull =>
         among.TryGetValue(key, out var value) ? value : default;
 }

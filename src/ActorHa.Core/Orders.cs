@@ -12,7 +12,8 @@ public sealed record Orders(
     bool KillAll)
 {
     /// <summary>Nothing is ordered.</summary>
-    public static readonly Orders Nothing = new(ImmutableSortedDictionary<VmName, VmOrder>.Empty, ImmutableSortedDictionary<MemberName, FenceOrder>.Empty, false);
+    public static readonly Orders Nothing =
+        new(ImmutableSortedDictionary<VmName, VmOrder>.Empty, ImmutableSortedDictionary<MemberName, FenceOrder>.Empty, false);
 
     /// <summary>Former VMs that <see cref="KillAll"/> does not include.</summary>
     public ImmutableSortedSet<VmName> Spared { get; init; } = [];
@@ -23,7 +24,8 @@ public sealed record Orders(
         // No VM has an owner or a permission then, so each is only watched.
         if (s.IsObserving) return Nothing with { Vms = VmOrders(s, v) };
         // A host that finds its own boot recorded as ended kills all its VMs at once, because they may be running elsewhere.
-        var over = v.IsHost && s.Host(v.Self).Boot == v.Boot && s.Host(v.Self) is { IsLiving: false, Joined.Number: > 0 };
+        var isThisBoot = v.IsHost && s.Host(v.Self).Boot == v.Boot;
+        var over = isThisBoot && s.Host(v.Self) is { IsLiving: false, Joined.Number: > 0 };
         if (over || v.Replaced) return Nothing with { KillAll = true, Spared = GiveBackRules.Spared(s, v) };
         return new(VmOrders(s, v), FenceOrders(s, v), false);
     }
@@ -47,12 +49,13 @@ public sealed record Orders(
             var operation = s.OperationOf(vm);
             var move = s.Owns(v.Self, vm) && state is { MoveTo: not null, Active: true } ? state.Move : null;
             var restart = s.Owns(v.Self, vm) && state.Active ? state.Health?.Restart : null;
+            long?[] scanRequests = [state.Search?.Index, operation?.Index, move?.Index, restart?.Index];
+            var awaitsOperation = operation is { IsEnding: true } || operation?.Involves(s, v.Self) == true;
             orders[vm] = OrderFor(s, v, vm, state) with
             {
                 Added = state.Added,
-                Search =
-                    Math.Max(Math.Max(state.Search?.Index ?? 0, operation?.Index ?? 0), Math.Max(move?.Index ?? 0, restart?.Index ?? 0)),
-                IsPolled = move is not null || operation is { IsEnding: true } || operation?.Involves(s, v.Self) == true,
+                Search = scanRequests.Max() ?? 0,
+                IsPolled = move is not null || awaitsOperation,
                 Migration = MigrationOrders.For(s, v, vm, state),
                 Replication = ReplicationFor(s, v, vm, state),
             };
@@ -60,16 +63,19 @@ public sealed record Orders(
         return orders.ToImmutable();
     }
 
-    private static ReplicationOrder? ReplicationFor(ClusterState s, View v, VmName vm, VmState state) =>
-        state.Replication?.StepOf(s, v.Self) is { } open && v.Permits(open.Permission) && s.Config.Vms.TryGetValue(vm, out var config)
-            ? new(open.Permission.Index, open.Step, config.Driver, config.Definition)
-            : null;
+    private static ReplicationOrder? ReplicationFor(ClusterState s, View v, VmName vm, VmState state)
+    {
+        if (state.Replication?.StepOf(s, v.Self) is not { } open || !v.Permits(open.Permission)) return null;
+        if (!s.Config.Vms.TryGetValue(vm, out var config)) return null;
+        return new(open.Permission.Index, open.Step, config.Driver, config.Definition);
+    }
 
     private static VmOrder OrderFor(ClusterState s, View v, VmName vm, VmState state)
     {
         var watch = VmOrder.Watch(state.Epoch);
         if (s.Maintenance is not null) return watch;
-        if (state.Stray is { } stray && stray.Host == v.Self && Mine(v, stray.Run, stray.Index))
+        var stray = state.Stray;
+        if (stray?.Host == v.Self && Mine(v, stray.Run, stray.Index))
             return new(VmMode.StopStray, state.Epoch, stray.Index, "", TimeSpan.Zero);
         if (!s.Owns(v.Self, vm)) return watch;
         if (state.Stop is { } stop && Mine(v, stop.Run, stop.Index))
@@ -114,7 +120,8 @@ public sealed record Orders(
 
     private static bool MaySwitchOn(ClusterState s, View v, MemberName host, HostState h)
     {
-        if (h.PowerOn is not { } on || on.Executor != v.Self || !Mine(v, on.Run, on.Index)) return false;
+        if (h.PowerOn is not { } on) return false;
+        if (on.Executor != v.Self || !Mine(v, on.Run, on.Index)) return false;
         // A host with a fence pending is not powered on.
         if (h.IsClosed) return false;
         if (PowerRules.IsOvertaken(v, host, on)) return false;
@@ -148,76 +155,9 @@ public sealed record Orders(
         e is VmStarting or VmStopping or VmStrayFound or FenceSwitching or PowerOnOrdered or VmMigrationAdvanced or VmStartGranted
             or ReplicationStepBegan;
 
-    private static bool Mine(View v, AgentRun? run, long? index) => run == v.Run && index is { } i && v.OwnEntries.Contains(i);
+    /// <summary>Whether this agent process has recorded the permission, and has seen its append acknowledged.</summary>
+    private static bool Mine(View v, AgentRun? run, long? index) =>
+        run == v.Run
+        && index is { } i
+        && v.OwnEntries.Contains(i);
 }
-
-/// <summary>What the supervisor of a VM is to do.</summary>
-/// <param name="Mode">What to do.</param>
-/// <param name="Epoch">Number of the ownership; every answer repeats it.</param>
-/// <param name="Index">Entry of the permission; an order is carried out once.</param>
-/// <param name="Definition">The driver's own text.</param>
-/// <param name="Grace">Time for the guest's own shutdown.</param>
-public sealed record VmOrder(VmMode Mode, Epoch Epoch, long Index, string Definition, TimeSpan Grace)
-{
-    /// <summary>Which hypervisor starts it.</summary>
-    public string Driver { get; init; } = "";
-
-    /// <summary>
-    /// See <see cref="VmState.Added"/>. An observation from before that entry does not show whether the VM has been started since.
-    /// </summary>
-    public long Added { get; init; }
-
-    /// <summary>
-    /// The newest entry that began an open search, operation or move of the VM, which makes this host scan again; 0 = none.
-    /// </summary>
-    public long Search { get; init; }
-
-    /// <summary>Something waits for a task of the hypervisor to end: this host searches again and again.</summary>
-    public bool IsPolled { get; init; }
-
-    /// <summary>This host's part in the VM's live migration; null = none.</summary>
-    public MigrationOrder? Migration { get; init; }
-
-    /// <summary>This host's step with the VM's replicated disks; null = none.</summary>
-    public ReplicationOrder? Replication { get; init; }
-
-    /// <summary>Memory that was saved on this host is current, and the start continues from it. Otherwise it must not be used.</summary>
-    public bool RestoresMemory { get; init; }
-
-    /// <summary>See <see cref="VmState.Records"/>; empty = none.</summary>
-    public string Records { get; init; } = "";
-
-    /// <summary>See <see cref="Core.ClearHosts"/>; null = any host counts as clear.</summary>
-    public ImmutableSortedSet<MemberName>? ClearHosts { get; init; }
-
-    /// <summary>Only monitor and report.</summary>
-    public static VmOrder Watch(Epoch epoch) => new(VmMode.Watch, epoch, 0, "", TimeSpan.Zero);
-}
-
-/// <summary>What to do with a VM.</summary>
-public enum VmMode
-{
-    /// <summary>Monitor and report; start and stop nothing.</summary>
-    Watch,
-
-    /// <summary>Start it once, then watch.</summary>
-    Start,
-
-    /// <summary>Stop it until it is drained.</summary>
-    Stop,
-
-    /// <summary>Kill a process that has no permission.</summary>
-    StopStray,
-}
-
-/// <summary>What the fencer of a host is to do.</summary>
-/// <param name="Switch">The entry that ordered it; every report repeats it.</param>
-/// <param name="Request">The request's epoch.</param>
-/// <param name="Incarnation">The boot that it is about.</param>
-/// <param name="Level">The level to try. It counts on past the last level, and the fencer takes it modulo their number.</param>
-/// <param name="SwitchOn">Power on instead of off.</param>
-/// <param name="StandDown">Whether a sign of life stops it.</param>
-/// <param name="Listen">
-/// It was decided by a member that had heard nobody until just now, so the fencer first waits for signs of life.
-/// </param>
-public sealed record FenceOrder(long Switch, Epoch Request, Incarnation Incarnation, int Level, bool SwitchOn, bool StandDown, bool Listen);

@@ -115,7 +115,7 @@ internal sealed class DiskChanges
     }
 
     /// <summary>
-    /// Members of earlier versions cannot record a running VM's disks: no disk changes hands while it might be one of those.
+    /// Members of earlier versions cannot record a running VM's disks: no disk goes to another VM while it might be one of those.
     /// </summary>
     private string? WhyUnknown(List<VmDisksKept> unrecorded)
     {

@@ -15,7 +15,10 @@ internal static class FenceRules
     /// </summary>
     public static Decision? WithdrawOwn(ClusterState s, View v, Refusals no)
     {
-        if (!v.IsHost || s.Host(v.Self) is not { Request: { } r } me || me.Boot != v.Boot || r.Incarnation != me.Joined) return null;
+        if (!v.IsHost || s.Host(v.Self) is not { Request: { } r } me) return null;
+        var isAgainstThisBoot = me.Boot == v.Boot && r.Incarnation == me.Joined;
+        if (!isAgainstThisBoot) return null;
+
         if (r.Reason != FenceReason.SilentHost)
             return no.Say(v.Self.Value, $"{v.Self} is being powered off at the request of {r.Operator ?? r.Reason.PolicyName()}");
         if (!v.Well)
@@ -51,11 +54,15 @@ internal static class FenceRules
             var peer = v.Peer(host);
             var asked = v.Learned.Of(r.Index, v.Now);
             if (peer.Verdict == Verdict.Alive && peer.HeardAt > asked)
-                return Decision.Record("withdraw-seen", $"{host} is seen alive by {v.Self}: request {r.Number} of {r.Asker} is withdrawn", new FenceWithdrawn(r.Number, host, v.Self))
+                return Decision.Record(
+                    "withdraw-seen",
+                    $"{host} is seen alive by {v.Self}: request {r.Number} of {r.Asker} is withdrawn",
+                    new FenceWithdrawn(r.Number, host, v.Self))
                     .On(peer.Evidence);
-            if (peer.Verdict == Verdict.AgentSilent
-                && (!LostHosts.IsGone(s, v, h, peer) || CannotSay(s, v, h, r))
-                && peer.AnsweredAt >= asked)
+
+            var hasResponded = peer.Verdict == Verdict.AgentSilent && peer.AnsweredAt >= asked;
+            if (!hasResponded) continue;
+            if (!LostHosts.IsGone(s, v, h, peer) || CannotSay(s, v, h, r))
                 return Decision.Record(
                     "withdraw-seen",
                     $"{host} responds to {v.Self}, only its agent is down: request {r.Number} of {r.Asker} is withdrawn",
@@ -69,22 +76,38 @@ internal static class FenceRules
     /// A member that recently heard nobody cannot know how long an agent has been down. It withdraws the request once, so that the
     /// requester checks again, but not a second time.
     /// </summary>
-    private static bool CannotSay(ClusterState s, View v, HostState h, FenceRequest r) =>
-        r.Asker != v.Self && !v.HasHeardFor(s.Config.Timers.AgentGrace, v.Now) && !(h.Refuted.TryGetValue(r.Asker, out var taken) && v.SinceLearned(taken) < s.Config.Timers.AgentGrace * 2);
+    private static bool CannotSay(ClusterState s, View v, HostState h, FenceRequest r)
+    {
+        var grace = s.Config.Timers.AgentGrace;
+        if (r.Asker == v.Self || v.HasHeardFor(grace, v.Now)) return false;
+        var wasJustWithdrawn = h.Refuted.TryGetValue(r.Asker, out var withdrawal) && v.SinceLearned(withdrawal) < grace * 2;
+        return !wasJustWithdrawn;
+    }
 
     /// <summary>Records that the executor has stopped, or that its level has failed.</summary>
     public static Decision? End(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in s.EachHost())
         {
-            if (v.Fencers.GetValueOrDefault(host) is not { } report || !v.OwnEntries.Contains(report.Switch)) continue;
-            var current = h.Request is { } r && r.SwitchIndex == report.Switch && r.Executor == v.Self;
-            if (current && report.Outcome == FencerOutcome.LevelFailed && report.Level == h.Request!.Level)
-                return Decision.Record("level-failed", $"level {report.Level + 1} does not prove {host} off: {report.Detail}", new FenceLevelFailed(h.Request.Number, host, report.Level, report.Detail));
-            if (report.Outcome != FencerOutcome.StoodDown || !h.OpenSwitches.Contains(report.Switch)) continue;
-            if (current || report.AllAnswered)
-                return Decision.Record("stand-down", $"{v.Self} stops sending power-off commands for {host}: {report.Detail}",
-                    new FenceEnded(h.Request?.Number ?? Epoch.None, host, report.Switch, report.AllAnswered, report.Detail));
+            if (v.Fencers.GetValueOrDefault(host) is not { } report) continue;
+            if (!v.OwnEntries.Contains(report.Switch)) continue;
+
+            var request = h.Request?.Number ?? Epoch.None;
+            var isOfCurrentAttempt = h.Request?.SwitchIndex == report.Switch && h.Request.Executor == v.Self;
+            var hasLevelFailed = report.Outcome == FencerOutcome.LevelFailed && report.Level == h.Request?.Level;
+            if (isOfCurrentAttempt && hasLevelFailed)
+                return Decision.Record(
+                    "level-failed",
+                    $"level {report.Level + 1} does not prove {host} off: {report.Detail}",
+                    new FenceLevelFailed(request, host, report.Level, report.Detail));
+
+            var hasUnrecordedStop = report.Outcome == FencerOutcome.StoodDown && h.OpenSwitches.Contains(report.Switch);
+            if (!hasUnrecordedStop) continue;
+            if (isOfCurrentAttempt || report.AllAnswered)
+                return Decision.Record(
+                    "stand-down",
+                    $"{v.Self} stops sending power-off commands for {host}: {report.Detail}",
+                    new FenceEnded(request, host, report.Switch, report.AllAnswered, report.Detail));
         }
         return null;
     }
@@ -94,7 +117,9 @@ internal static class FenceRules
     {
         foreach (var (host, h) in Others(s, v))
         {
-            if (h.Request is not { } r || r.Executor != v.Self || r.ExecutorRun != v.Run) continue;
+            if (h.Request is not { } r) continue;
+            var isOurs = r.Executor == v.Self && r.ExecutorRun == v.Run;
+            if (!isOurs) continue;
             if (v.Fencers.GetValueOrDefault(host) is not { Outcome: FencerOutcome.Proven, Proof: { } proof } report) continue;
             if (report.Switch != r.SwitchIndex)
             {
@@ -111,7 +136,8 @@ internal static class FenceRules
             var events = ImmutableArray.CreateBuilder<Event>();
             if (report.AllAnswered)
                 events.Add(new FenceEnded(r.Number, host, report.Switch, true, "every power-off command was acknowledged"));
-            if (v.IsHost || s.Trust?.Key is null) return Proven(s, v, host, proof, events);
+            var needsCheckByHost = !v.IsHost && s.Trust?.Key is not null;
+            if (!needsCheckByHost) return Proven(s, v, host, proof, events);
             if (r.Reported is not null) continue;
             events.Add(new ProofReported(r.Number, host, proof));
             return Decision.Record("report-proof", $"{v.Self} has proven {host} off, which a host is to check", events).On(proof.Says);
@@ -122,9 +148,11 @@ internal static class FenceRules
     /// <summary>A witness's proof counts when a host has no sign of life either, and does not read the power as on.</summary>
     public static Decision? CheckReported(ClusterState s, View v, Refusals no)
     {
+        if (!v.IsHost) return null;
         foreach (var (host, h) in Others(s, v))
         {
-            if (!v.IsHost || h.Request?.Reported is not { Method: Proof.Device } proof || WatchdogRules.NeedsTwo(s, host)) continue;
+            if (h.Request?.Reported is not { Method: Proof.Device } proof) continue;
+            if (WatchdogRules.NeedsTwo(s, host)) continue;
             var peer = v.Peer(host);
             var agrees = peer is { Verdict: Verdict.Silent or Verdict.PoweredOff, Power: not Power.On };
             if (agrees && !v.IsLate(s.Config.Timers)) return Proven(s, v, host, proof, []).On(peer.Evidence);
@@ -141,8 +169,8 @@ internal static class FenceRules
             // A host that the device has proven off needs no further power-off; only the second proof is missing.
             if (h.Request is not { Half: null } request) continue;
             var fence = new OpenFence(s, v, host, h, request);
-            if (fence.WhyItsVmsWait() is { } stands) no.Add(stands);
-            if (fence.IsInOurHands) continue;
+            if (fence.WhyItsVmsWait() is { } alarm) no.Add(alarm);
+            if (fence.IsExecutedHere) continue;
             if ((fence.WhyNotUs() ?? fence.WhyNotYet()) is not { } why) return fence.Next();
             no.Add(why);
         }
@@ -154,9 +182,11 @@ internal static class FenceRules
     {
         foreach (var (host, h) in Others(s, v))
         {
-            if (h.Request is not { } r || !new OpenFence(s, v, host, h, r).IsInOurHands) continue;
+            if (h.Request is not { } r || !new OpenFence(s, v, host, h, r).IsExecutedHere) continue;
             if (v.Fencers.GetValueOrDefault(host) is not { } report || report.Switch != r.SwitchIndex) continue;
-            if (!(v.Now < report.NextStepBy) || v.SinceLearned(r.ProgressIndex) < s.Config.Timers.TakeoverAfter / 2) continue;
+            var isOnSchedule = v.Now < report.NextStepBy;
+            var isRecordDue = v.SinceLearned(r.ProgressIndex) >= s.Config.Timers.TakeoverAfter / 2;
+            if (!isOnSchedule || !isRecordDue) continue;
             var progress = new FenceProgressed(host, r.SwitchIndex);
             if (s.AllRead(progress))
                 return Decision.Record("fence-progress", $"{v.Self} is still fencing {host}: {report.Detail}", progress);
@@ -171,7 +201,8 @@ internal static class FenceRules
         foreach (var (host, h) in Others(s, v))
         {
             if (!h.TakesFenceSlot) continue;
-            var limit = StallsAfter + (h.Watchdog is { } armed ? WatchdogTiming.Wait(armed.FeedFor, armed.Timeout) : TimeSpan.Zero);
+            var watchdogWait = h.Watchdog is { } armed ? WatchdogTiming.Wait(armed.FeedFor, armed.Timeout) : TimeSpan.Zero;
+            var limit = StallsAfter + watchdogWait;
             var stalled = new FenceStalled(h.Request!.Number, host);
             if (v.SinceLearned(h.Request.Index) > limit && s.AllRead(stalled))
                 return Decision.Record(
@@ -187,87 +218,61 @@ internal static class FenceRules
     {
         foreach (var (host, h) in Others(s, v))
         {
+            if (h.IsClosed || !MayHaveVms(s, h)) continue;
             var peer = v.Peer(host);
-            if (h.IsClosed || !(h.IsLiving || HostReports.IsAwaited(s, h) || HostReports.IsToLook(s, h))) continue;
-            if (peer.Verdict == Verdict.Contradiction)
-            {
-                no.Alarm(
-                    AlarmKind.DeviceNotBelieved,
-                    host.Value,
-                    $"{host} responds although its fence device reports power off: the device is not trusted");
-                continue;
-            }
-            if (peer.Verdict == Verdict.AgentSilent && peer.HeardAt is { } at && v.Now - at > s.Config.Timers.AgentGrace && !s.Config.Policies.FenceWhenAgentLost)
-                no.Alarm(AlarmKind.AgentSilent, host.Value, LostHosts.AgentIsAway(host));
-            if (peer is { Verdict: Verdict.Alive, Direct: false } && v.Links.Paths.IsEmpty)
-                no.Alarm(
-                    AlarmKind.LinkBroken,
-                    host.Value,
-                    $"{host} is heard by others, but not by {v.Self}: the link between them is broken");
-            if (peer.Verdict == Verdict.Degraded)
-                no.Alarm(AlarmKind.Degraded, host.Value, $"{host} reports that it is unhealthy: its hypervisor does not answer");
+            RaiseAlarmForVerdict(s, v, host, peer, no);
             if (!LostHosts.IsGone(s, v, h, peer)) continue;
-            if (new SilentHost(s, v, host, h, peer).WhyNoRequest() is { } why) { no.Add(why); continue; }
-
-            var asked = FenceBrake.Requested(s, host, v.Self, FenceReason.SilentHost);
-            var request = asked.Request;
-            // An unprotected host gets a request too: it may refute it or rejoin, or an operator may confirm. It is not powered off.
-            return peer.Verdict == Verdict.PoweredOff && v.IsHost && Arming.WhyNot(s, host).Length == 0
-                ? Decision.Record(
-                    "request",
-                    $"{host} is silent and reports power off: fence requested ({request}), {v.Self} powers it off",
-                    asked,
-                    new FenceSwitching(request, host, v.Self, v.Run)).On(peer.Evidence)
-                : Decision.Record(
-                    "request",
-                    $"{host} is {LostHosts.Say(peer.Verdict)} and we are quorate: fence requested ({request})",
-                    asked).On(peer.Evidence);
+            if (new SilentHost(s, v, host, h, peer).WhyNoRequest() is not { } why) return Requested(s, v, host, peer);
+            no.Add(why);
         }
         return null;
     }
 
-    /// <summary>Arms fencing when the mapping from host to plugs is verified, and disarms it when the mapping is wrong.</summary>
-    public static Decision? Arm(ClusterState s, View v, Refusals no)
+    /// <summary>A host that has not joined may still run VMs: after a restore of the journal, or those that were just added.</summary>
+    private static bool MayHaveVms(ClusterState s, HostState h) =>
+        h.IsLiving
+        || HostReports.IsAwaited(s, h)
+        || HostReports.IsToLook(s, h);
+
+    private static void RaiseAlarmForVerdict(ClusterState s, View v, MemberName host, PeerView peer, Refusals no)
     {
-        foreach (var configured in s.Derived.Configured)
+        var isGraceOver = v.Now - peer.HeardAt > s.Config.Timers.AgentGrace;
+        switch (peer.Verdict)
         {
-            var (host, h) = configured;
-            if (WatchdogProtection.IsAllOf(s.Config.Hosts[host]))
-            {
-                if (WatchdogProtection.WhyNotProven(s, host) is { } unproven)
-                    no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {unproven}");
-                continue;
-            }
-            if (s.Config.Hosts[host].Watchdog is not null && WatchdogProtection.HasFailed(h))
-                no.Alarm(AlarmKind.Watchdog, host.Value, $"{host} is not protected by its watchdog: it has failed its drill");
-            var why = configured.Unarmed;
-            if (v.Protections.GetValueOrDefault(host) is { } p && p.Fingerprint == configured.Fingerprint)
-            {
-                // A check older than the last recorded one is ignored, or two members would overrule each other forever.
-                var newer = h.ArmingChanged == 0 || p.At > v.Learned.Of(h.ArmingChanged, v.Now);
-                var isToArm = newer && p.Ready && h.Armed != p.Fingerprint;
-                if (isToArm && (v.IsHost || !OnlyHostsArm(s)))
-                    return Decision.Record("arm", $"fencing of {host} is armed: {p.Detail}", new FencingArmed(host, p.Fingerprint, p.Detail));
-                if (newer && p is { Wrong: true } && h.Armed.Length > 0)
-                    return Decision.Record("disarm", $"fencing of {host} is off: {p.Detail}", new FencingDisarmed(host, p.Detail));
-                var needsAHost = OnlyHostsArm(s) && !p.Wrong && h.Armed != p.Fingerprint;
-                if (needsAHost) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {WhyNoHostArms(v, p)}");
-                else if (!p.Ready) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {p.Detail}");
-                // The device works, but the host could sleep, or its plug is not verified (docs/cases.md, 54).
-                else if (why.Length > 0) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {why}");
-            }
-            else if (why.Length > 0) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {why}");
+            case Verdict.Contradiction:
+                Raise(
+                    AlarmKind.DeviceNotBelieved, $"{host} responds although its fence device reports power off: the device is not trusted");
+                break;
+            case Verdict.AgentSilent when isGraceOver && !s.Config.Policies.FenceWhenAgentLost:
+                Raise(AlarmKind.AgentSilent, LostHosts.AgentIsAway(host));
+                break;
+            case Verdict.Alive when !peer.Direct && v.Links.Paths.IsEmpty:
+                Raise(AlarmKind.LinkBroken, $"{host} is heard by others, but not by {v.Self}: the link between them is broken");
+                break;
+            case Verdict.Degraded:
+                Raise(AlarmKind.Degraded, $"{host} reports that it is unhealthy: its hypervisor does not answer");
+                break;
         }
-        return null;
+
+        void Raise(AlarmKind kind, string because) => no.Alarm(kind, host.Value, because);
     }
 
-    /// <summary>In a cluster whose hosts sign their entries, a witness may disarm fencing, but not arm it.</summary>
-    private static bool OnlyHostsArm(ClusterState s) => s.Trust?.Key is not null;
-
-    private static string WhyNoHostArms(View v, Protection check)
+    private static Decision Requested(ClusterState s, View v, MemberName host, PeerView peer)
     {
-        const string Rule = "a host must reach the fence device to arm fencing";
-        return check.Ready ? $"{Rule}, and so far only {v.Self} has" : $"{check.Detail}; {Rule}";
+        var requested = FenceBrake.Requested(s, host, v.Self, FenceReason.SilentHost);
+        var number = requested.Request;
+
+        // An unprotected host gets a request too: it may refute it or rejoin, or an operator may confirm. It is not powered off.
+        var canPowerOff = v.IsHost && Arming.WhyNot(s, host).Length == 0;
+        if (peer.Verdict == Verdict.PoweredOff && canPowerOff)
+            return Decision.Record(
+                "request",
+                $"{host} is silent and reports power off: fence requested ({number}), {v.Self} powers it off",
+                requested,
+                new FenceSwitching(number, host, v.Self, v.Run)).On(peer.Evidence);
+
+        var because = $"{host} is {LostHosts.Say(peer.Verdict)} and we are quorate: fence requested ({number})";
+        return Decision.Record("request", because, requested).On(peer.Evidence);
     }
 
     private static Decision Proven(ClusterState s, View v, MemberName host, Proof proof, IEnumerable<Event> before)

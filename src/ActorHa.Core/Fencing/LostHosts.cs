@@ -13,15 +13,20 @@ internal static class LostHosts
     };
 
     /// <summary>A witness that hears no other host has nobody to fence for, or may be missing heartbeats, including the target's.</summary>
-    public static bool NobodyToTakeOver(ClusterState s, View v, MemberName host) =>
-        !v.IsHost
-        && !s.Derived.Others(v.Self).Any(o => o.Host != host && o.State.IsFit && v.Peer(o.Host).Verdict == Verdict.Alive);
+    public static bool NobodyToTakeOver(ClusterState s, View v, MemberName host)
+    {
+        if (v.IsHost) return false;
+        var others = s.Derived.Others(v.Self).Where(other => other.Host != host);
+        return !others.Any(other => other.State.IsFit && v.Peer(other.Host).Verdict == Verdict.Alive);
+    }
 
     /// <summary>The last time its agent may have been running: it was heard, the host was unreachable, or it refuted a request.</summary>
     private static Instant SpokeAt(View v, HostState h, PeerView peer)
     {
         var heard = peer.AgentAwaySince ?? v.HeardOf(peer);
-        return h.Spoke > 0 && v.Learned.Of(h.Spoke, v.Now) is var spoke && spoke > heard ? spoke : heard;
+        if (h.Spoke == 0) return heard;
+        var spoke = v.Learned.Of(h.Spoke, v.Now);
+        return spoke > heard ? spoke : heard;
     }
 
     public static string AgentIsAway(MemberName host) =>

@@ -23,11 +23,11 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         return Alarm(
             AlarmKind.NotProvenOff,
             $"{host} is still not proven off by its fence device (level {request.Level + 1}; power {_peer.Power}): "
-            + $"its VMs wait for that, {OrForWhom}");
+            + $"its VMs wait for that, {OtherWaysToEnd}");
     }
 
     /// <summary>Whether this agent process has committed the power-off itself, so that its fencer is executing it.</summary>
-    public bool IsInOurHands =>
+    public bool IsExecutedHere =>
         request.Executor == v.Self
         && request.ExecutorRun == v.Run
         && v.OwnEntries.Contains(request.SwitchIndex)
@@ -38,14 +38,15 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     public Refusal? WhyNotUs()
     {
         if (s.Maintenance is not null) return Alarm(AlarmKind.Maintenance, $"{host} is not powered off: maintenance is on");
-        if (!v.MayFence(s) || (!v.IsHost && request.Reported is not null)) return Waits($"{v.Self} leaves the fence of {host} to a host");
+        var awaitsCheckByHost = !v.IsHost && request.Reported is not null;
+        if (!v.MayFence(s) || awaitsCheckByHost) return Waits($"{v.Self} leaves the fence of {host} to a host");
         if (v.IsHost && !s.Host(v.Self).IsFit) return Waits($"{v.Self} cannot fence: it is not admitted, or has a fence pending");
         if (!v.IsHost && LostMembers.WhyStillAsking(s, v) is { } asking) return asking;
         if (WatchdogProtection.IsAllOf(s.Config.Hosts[host]) && WatchdogProtection.WhyNot(s, host) is null)
             return Waits($"{host} has no fence device: its VMs wait for its watchdog");
         // A wrong plug would cut the survivor's power.
         if (Arming.WhyNot(s, host) is { Length: > 0 } unarmed)
-            return Alarm(AlarmKind.NotProtected, $"{host} is not protected: {unarmed}; its VMs wait for it, {OrForWhom}");
+            return Alarm(AlarmKind.NotProtected, $"{host} is not protected: {unarmed}; its VMs wait for it, {OtherWaysToEnd}");
         // An operator's request does not depend on this member's verdict.
         if (request.Reason.IsByPerson()) return null;
         if (request.Reason.IsPolicy()) return WhyStale() ?? WhyUnneeded();
@@ -66,7 +67,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         if (FenceNeeds.OfOpen(s, v, host, request).WhyNot is not { } unneeded) return null;
         if (!request.EverSwitched) return unneeded;
         // The executor may see a need that this member cannot, such as a host that reports power off.
-        if (IsInOthersHands) return Waits($"{host} is being fenced by {request.Executor}");
+        if (IsExecutedByAnother) return Waits($"{host} is being fenced by {request.Executor}");
         return Alarm(
             AlarmKind.NotProvenOff,
             $"the fence of {host} is no longer needed, so no further power-off command is sent. "
@@ -78,7 +79,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     /// </summary>
     public Refusal? WhyNotYet()
     {
-        if (IsInOthersHands) return Waits($"{host} is being fenced by {request.Executor}");
+        if (IsExecutedByAnother) return Waits($"{host} is being fenced by {request.Executor}");
         if (!request.EverSwitched && v.SinceLearned(request.Index) < OurTurn)
             return Waits($"{host} is challenged (request {request.Number}): not powered off yet");
         if (HasPause) return Waits($"{host}: the last fencing attempt failed and will be retried");
@@ -113,10 +114,10 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     private bool IsGone => LostHosts.IsGone(s, v, h, _peer);
 
     /// <summary>Another member is the executor, and has made progress recently.</summary>
-    private bool IsInOthersHands =>
+    private bool IsExecutedByAnother =>
         request.Executor is { } other
         && other != v.Self
-        && v.SinceLearned(request.ProgressIndex) < Patience;
+        && v.SinceLearned(request.ProgressIndex) < TakeoverTimeout;
 
     /// <summary>The last attempt ended without proof a moment ago.</summary>
     private bool HasPause =>
@@ -168,10 +169,10 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         TimeSpan.FromTicks(Math.Min(_timers.RetryMost.Ticks, _timers.RetryFirst.Ticks << Math.Clamp(request.Switches - 1, 0, 20)));
 
     /// <summary>The time without progress before another member takes over. It doubles with each attempt, up to 16 times.</summary>
-    private TimeSpan Patience => _timers.TakeoverAfter * (1 << Math.Clamp(request.Switches - 1, 0, 4));
+    private TimeSpan TakeoverTimeout => _timers.TakeoverAfter * (1 << Math.Clamp(request.Switches - 1, 0, 4));
 
     /// <summary>What else, besides the fence device, can end its VMs' wait.</summary>
-    private string OrForWhom
+    private string OtherWaysToEnd
     {
         get
         {
@@ -183,5 +184,5 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
 
     private Refusal Waits(string because) => new(host.Value, because);
 
-    private Refusal Alarm(AlarmKind page, string because) => new(host.Value, because, page);
+    private Refusal Alarm(AlarmKind kind, string because) => new(host.Value, because, kind);
 }

@@ -114,5 +114,5 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
 
     private Refusal Waits(string because) => new(host.Value, because);
 
-    private Refusal Alarm(AlarmKind page, string because) => new(host.Value, because, page);
+    private Refusal Alarm(AlarmKind kind, string because) => new(host.Value, because, kind);
 }

@@ -74,7 +74,7 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
 
     private List<Event> Round()
     {
-        var plan = Placer.Work(_s, usable);
+        var plan = PlanBuilder.Build(_s, usable);
         List<Event> events = [];
         var epoch = _s.LastEpoch;
         foreach (var (vm, target, reason) in plan.Placed)

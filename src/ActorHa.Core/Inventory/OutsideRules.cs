@@ -1,33 +1,5 @@
 namespace ActorHa.Core;
 
-/// <summary>A VM has gone where no member has it.</summary>
-/// <param name="Reason">How, as in "was migrated away from pve1, and no member has received it".</param>
-/// <param name="Index">The entry that recorded it.</param>
-public sealed record VmDeparture(string Reason, long Index)
-{
-    /// <summary>For messages, after the VM's name.</summary>
-    public string Explain(VmName vm) =>
-        $"may run outside the cluster: it {Reason}. Make sure that it runs nowhere, then run actorha vm start {vm}";
-}
-
-/// <summary>See <see cref="VmState.Outside"/>.</summary>
-[Since("0.4.0")]
-public sealed record VmLeftCluster(VmName Vm, string Reason) : Event
-{
-    /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) =>
-        s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Outside = new(Reason, index), SavedOn = null, RanByHand = true }) : s;
-}
-
-/// <summary>A member has received the VM after all, or an operator says that it does not run outside the cluster.</summary>
-[Since("0.4.0")]
-public sealed record VmReturned(VmName Vm) : Event
-{
-    /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) =>
-        s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Outside = null, Waiting = null }) : s;
-}
-
 /// <summary>"Not found on any member" does not mean "runs nowhere": a VM that was migrated away waits for an operator.</summary>
 internal static class OutsideRules
 {
@@ -40,8 +12,11 @@ internal static class OutsideRules
     public static Decision? Follow(ClusterState s, View v, Refusals no)
     {
         foreach (var (vm, state) in s.Derived.Vms)
-            if (state.Outside is { } outside && s.Config.Vms.ContainsKey(vm) && v.SinceLearned(outside.Index) > AlarmAfter)
-                no.Alarm(AlarmKind.VmOutside, vm.Value, $"{vm} {outside.Explain(vm)}");
+        {
+            if (state.Outside is not { } outside || !s.Config.Vms.ContainsKey(vm)) continue;
+            if (v.SinceLearned(outside.Index) > AlarmAfter) no.Alarm(AlarmKind.VmOutside, vm.Value, $"{vm} {outside.Explain(vm)}");
+        }
+
         if (!s.IsPresentBoot(v)) return null;
         foreach (var found in s.Derived.Seen(v))
         {
@@ -55,9 +30,12 @@ internal static class OutsideRules
     /// <summary>
     /// Whether the process here is the guest that left. One that is incomplete only shows where an open migration was going.
     /// </summary>
-    public static bool IsTheOneThatLeft(ClusterState s, in SeenVm found) =>
-        found.Seen is { Condition: VmCondition.Running, Activity.CameByMigration: true }
-        && (found.Seen.Activity.IsInert == false || s.OperationOf(found.Vm) is { IsMigration: true });
+    public static bool IsTheOneThatLeft(ClusterState s, in SeenVm found)
+    {
+        if (found.Seen is not { Condition: VmCondition.Running, Activity.CameByMigration: true }) return false;
+        var isComplete = found.Seen.Activity.IsInert == false;
+        return isComplete || s.OperationOf(found.Vm) is { IsMigration: true };
+    }
 
     /// <summary>What records that an operator's migration to an unknown target may have completed before its source was lost.</summary>
     public static Event[] AfterLoss(ClusterState s, in SeenVm found, VmOperation operation)
@@ -78,7 +56,8 @@ internal static class OutsideRules
         {
             var isOutside = found.State.Outside is not null;
             var hasLeft = found.Owned && WasMigratedAway(found);
-            if (!isOutside && hasLeft && Departure(s, v, found.Vm) is { } left) yield return left;
+            var isUnrecorded = hasLeft && !isOutside;
+            if (isUnrecorded && Departure(s, v, found.Vm) is { } left) yield return left;
             // A newer epoch was assigned by the lost entries, which knew where the VM had gone.
             var runsAgain = found.Seen is { Condition: VmCondition.Running, Epoch: { } epoch } && epoch.CompareTo(found.State.Epoch) > 0;
             if (isOutside && runsAgain) yield return new VmReturned(found.Vm);
@@ -96,25 +75,42 @@ internal static class OutsideRules
     }
 
     /// <summary>Only once the journal has the process: until then, nothing else keeps the VM from being started.</summary>
-    private static bool HasArrived(ClusterState s, View v, in SeenVm found) =>
-        IsTheOneThatLeft(s, found)
-            && (Copies.HasUnowned(s, found.Vm, v.Self) || IsTarget(s, v, found.Vm) || (found.Owned && found.State.Active));
-
-    private static bool IsTarget(ClusterState s, View v, VmName vm) => s.OperationOf(vm)?.Migration?.Target == v.Self;
+    private static bool HasArrived(ClusterState s, View v, in SeenVm found)
+    {
+        if (!IsTheOneThatLeft(s, found)) return false;
+        if (Copies.HasUnowned(s, found.Vm, v.Self)) return true;
+        var isTarget = s.OperationOf(found.Vm)?.Migration?.Target == v.Self;
+        return isTarget || found is { Owned: true, State.Active: true };
+    }
 
     private static Decision? Left(ClusterState s, View v, in SeenVm found)
     {
-        var (vm, state, _, owned) = found;
         if (!WasMigratedAway(found)) return null;
-        // Once the journal has the VM's end here and its run elsewhere, the same departure is not recorded again.
-        var wasOurs = owned && (state.Active || (!state.RanByHand && (state.Stop is not null || found.EndedUnwatched(v))));
-        // For a process that operators started: if another host has one now, it went there.
-        if (!wasOurs && !(Copies.HasUnowned(s, vm, v.Self) && !Copies.RunsElsewhere(s, v, vm))) return null;
-        if (s.OperationOf(vm)?.Migration is { Phase: >= MigrationPhase.Sending and not MigrationPhase.Cancelling } or { WasSent: true })
-            return null;
+        var vm = found.Vm;
+        var wasOurs = WasOwnersProcess(v, found);
+        if (!wasOurs && !WasOnlyUnownedProcess(s, v, vm)) return null;
+        if (IsSentToMember(s.OperationOf(vm)?.Migration)) return null;
         if (Departure(s, v, vm) is not { } left) return null;
-        Event[] ended = wasOurs ? [new VmExited(vm, state.Epoch, ByGuest: false)] : [];
+
+        Event[] ended = wasOurs ? [new VmExited(vm, found.State.Epoch, ByGuest: false)] : [];
         var search = s.OperationOf(vm) is { IsMigrating: true } ? [] : Searches.Begin(s, v, vm);
         return Decision.Record("outside", $"{vm} was migrated away from {v.Self} outside ActorHa", [left, .. ended, .. search]);
     }
+
+    private static bool WasOwnersProcess(View v, in SeenVm found)
+    {
+        if (!found.Owned) return false;
+        if (found.State.Active) return true;
+
+        // Once the journal has the VM's end here and its run elsewhere, the same departure is not recorded again.
+        if (found.State.RanByHand) return false;
+        return found.State.Stop is not null || found.EndedUnwatched(v);
+    }
+
+    /// <summary>For a process that operators started here. If another host has one now, the guest went there.</summary>
+    private static bool WasOnlyUnownedProcess(ClusterState s, View v, VmName vm) =>
+        Copies.HasUnowned(s, vm, v.Self) && !Copies.RunsElsewhere(s, v, vm);
+
+    private static bool IsSentToMember(VmMigration? migration) =>
+        migration is { Phase: >= MigrationPhase.Sending and not MigrationPhase.Cancelling } or { WasSent: true };
 }

@@ -30,7 +30,7 @@ internal static class StrandedVms
     {
         var usable = s.Config.Hosts.Keys.Where(other => s.Host(other) is { IsFit: true, Leaving: false }).ToHashSet();
         // The VMs move one at a time, and none while a preemptible VM is still being stopped to make room.
-        if (Placer.Work(s, usable).Displaced.Values.Any(vm => s.Owns(host, vm))) return [];
+        if (PlanBuilder.Build(s, usable).Displaced.Values.Any(vm => s.Owns(host, vm))) return [];
         return Rescue.Work(s, v, host, usable, VmLacks.Unlooked)
             .Where(outcome => outcome.Target is not null && s.Owns(host, outcome.Vm))
             .Select(outcome => outcome.Vm);

@@ -44,7 +44,7 @@ internal static class TrialRules
         var trial = Trial.Of(s);
         var usable = Eligibility.UsableHosts(trial, v);
         usable.Remove(host);
-        var targets = Placer.Work(trial.With(host, h => h with { Over = h.Joined }), usable).Placed
+        var targets = PlanBuilder.Build(trial.With(host, h => h with { Over = h.Joined }), usable).Placed
             .Where(p => p.Host is not null && trial.Owns(host, p.Vm))
             .ToImmutableSortedDictionary(p => p.Vm, p => p.Host!.Value);
         var roundTrip = v.Protections.GetValueOrDefault(host)?.RoundTrip ?? TimeSpan.Zero;

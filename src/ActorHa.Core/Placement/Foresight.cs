@@ -19,7 +19,7 @@ public static class Foresight
     {
         var usable = Eligibility.UsableHosts(s, v);
         if (!usable.Remove(host) || usable.Count == 0) return [];
-        var plan = Placer.Work(s.With(host, h => h with { Over = h.Joined }), usable);
+        var plan = PlanBuilder.Build(s.With(host, h => h with { Over = h.Joined }), usable);
         return plan.Placed
             .Where(p => p.Host is null && s.Owns(host, p.Vm) && s.MayMove(p.Vm))
             // The status of its replication says that.

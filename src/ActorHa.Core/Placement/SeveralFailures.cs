@@ -15,7 +15,7 @@ internal static class SeveralFailures
         if (failing.Count == 0) return false;
         var usable = Eligibility.UsableHosts(s, v);
         var after = failing.Aggregate(WithAllPlaced(s, usable), (state, host) => state.With(host, h => h with { Over = h.Joined }));
-        return Placer.Work(after, usable).Placed.Any(placed =>
+        return PlanBuilder.Build(after, usable).Placed.Any(placed =>
             placed.Host is null
             && s.Config.Vms[placed.Vm].Priority > s.Config.Vms[vm].Priority
             && s.MayMove(placed.Vm)

@@ -88,11 +88,14 @@ internal static class Takeover
     {
         if (s.Vm(vm).Replication is not null) return false;
         if (Spreading.Applies(s, s.Config.Vms[vm]) || s.Derived.Relations.HasPlacementRules(vm)) return AwaitsAllHosts(s, v, vm);
-        var first = HostCapacity.Allowed(s, vm).FirstOrDefault();
-        return s.Vm(vm).Epoch == Epoch.None && first != chosen && s.Host(first) is { Leaving: false, IsAvoided: false }
-            && (s.Host(first).IsLiving || s.Host(first).Joined == Incarnation.None)
-            && HostCapacity.HasRoom(s, first, vm)
-            && v.Now - v.Started < s.Config.Timers.StartupGrace;
+        var hasNeverRun = s.Vm(vm).Epoch == Epoch.None;
+        var isInGrace = v.Now - v.Started < s.Config.Timers.StartupGrace;
+        if (!hasNeverRun || !isInGrace) return false;
+
+        var preferred = HostCapacity.Allowed(s, vm).FirstOrDefault();
+        if (preferred == chosen || s.Host(preferred) is not { Leaving: false, IsAvoided: false } h) return false;
+        var mayStillCome = h.IsLiving || h.Joined == Incarnation.None;
+        return mayStillCome && HostCapacity.HasRoom(s, preferred, vm);
     }
 
     private static bool AwaitsAllHosts(ClusterState s, View v, VmName vm) => s.Vm(vm).Epoch == Epoch.None && Spreading.AwaitsHosts(s, v);

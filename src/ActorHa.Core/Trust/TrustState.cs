@@ -45,7 +45,7 @@ public enum RotationStep
 }
 
 /// <summary>The replacement of the CA and the heartbeat key.</summary>
-/// <param name="Host">It has made the new secrets, and hands them out.</param>
+/// <param name="Host">It has made the new secrets, and distributes them.</param>
 /// <param name="Key">The new CA's public key.</param>
 /// <param name="Members">Who takes part.</param>
 /// <param name="Step">The present step.</param>
@@ -56,7 +56,7 @@ public sealed record Rotation(
 
 /// <summary>A password that was changed on one host.</summary>
 /// <param name="Name">Its name in <c>member.secrets</c>.</param>
-/// <param name="Host">It hands the password out.</param>
+/// <param name="Host">It distributes the password.</param>
 /// <param name="Waiting">Who has not fetched it.</param>
 /// <param name="Index">The entry of the change.</param>
 public sealed record SecretChange(string Name, MemberName Host, ImmutableArray<MemberName> Waiting, long Index);

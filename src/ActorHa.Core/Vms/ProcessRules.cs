@@ -16,53 +16,83 @@ internal static class ProcessRules
     {
         foreach (var own in s.Own(v))
         {
-            var (vm, state, seen, _) = own;
-            if (seen.Condition == VmCondition.Running && seen.Epoch == state.Epoch)
-            {
-                if (state.Stop is null && s.Maintenance is null && OperationRules.IsToAdopt(s, own)) continue;
-                // Nobody executes a stop that this process did not commit. Without a reason to leave, the VM keeps running.
-                var goesOn = state.Phase != VmPhase.Stopping
-                    || (!v.Permits(state.Stop) && StopReasons.WhyLeave(s, v, own) is null);
-                if (state.Phase != VmPhase.Active && goesOn && state.Operation is not { IsMigration: true })
-                    return Decision.Record(
-                        "active", $"{vm} runs on {v.Self} ({state.Epoch}, pid {seen.Pid})", new VmActive(vm, state.Epoch, seen.Pid));
-                var hasFailed = state.Failures > 0 || state.Tries > 0 || state.PowerOffs > 0 || !state.GaveUpOn.IsEmpty;
-                if (hasFailed && own.Config is { } c && v.Now - seen.Since > c.SteadyAfter)
-                    return Decision.Record("steady", $"{vm} is stable again", new VmSteady(vm, state.Epoch));
-                continue;
-            }
-            var lost = state.Phase == VmPhase.Active && seen.IsGone;
-            var ended = state.Start is { } start && start.Run == v.Run && seen.Order == start.Index
-                && seen.IsGone && seen.Condition != VmCondition.Absent;
-            if (s.Maintenance is not null && HasEnded(s, v, own))
-                no.Alarm(AlarmKind.Maintenance, vm.Value, $"{vm} has ended ({seen.Detail}): it is not restarted because maintenance is on");
-            if (!lost && !ended) continue;
-            if (MigrationRules.IsHandOverDue(s, vm)) continue;
-            // Beside older members, maintenance ends without a search, so the missing process must be noticed then.
-            if (s.Maintenance is not null && !(lost && Searches.CanSearch(s))) continue;
-            if (seen.Blocked > 0)
-            {
-                var goesOnByItself = seen.Activity.IsStarting && v.Now - seen.Since < UsualBackgroundStart;
-                if (goesOnByItself) no.Say(vm.Value, $"{vm} is being started on {v.Self}: {seen.Detail}");
-                else if (Retry(s, v, own) is { } retry) return retry;
-                continue;
-            }
-            if (OperationRules.Exit(s, v, own) is { } exit) return exit;
-            if (s.Maintenance is not null)
-                return Decision.Record(
-                    "exit", $"{vm} has ended on {v.Self} ({seen.Detail})", new VmExited(vm, state.Epoch, ByGuest: false));
-            var failed = new VmFailed(vm, state.Epoch, seen.Detail);
-            if (Vanished(s, v, own, failed) is { } search) return search;
-            var after = s.Evolve([failed], s.Index + 1);
-            return Eligibility.OfStart(after, v, own with { State = after.Vm(vm) }) is null
-                ? Decision.Record(
-                    "restart",
-                    $"{vm} has ended ({seen.Detail}): started again on {v.Self}",
-                    failed,
-                    new VmStarting(vm, state.Epoch, state.Owner!.Incarnation, v.Run))
-                : Decision.Record("failed", $"{vm} has ended ({seen.Detail})", failed);
+            var isRunning = own.Seen.Condition == VmCondition.Running && own.Seen.Epoch == own.State.Epoch;
+            var decision = isRunning ? ObserveRunning(s, v, own) : ObserveEnd(s, v, own, no);
+            if (decision is not null) return decision;
         }
         return null;
+    }
+
+    private static Decision? ObserveRunning(ClusterState s, View v, in SeenVm own)
+    {
+        var (vm, state, seen, _) = own;
+        var mayBeAdopted = state.Stop is null && s.Maintenance is null;
+        if (mayBeAdopted && OperationRules.IsToAdopt(s, own)) return null;
+
+        var isUnconfirmed = state.Phase != VmPhase.Active && state.Operation is not { IsMigration: true };
+        if (isUnconfirmed && KeepsRunning(s, v, own))
+            return Decision.Record(
+                "active", $"{vm} runs on {v.Self} ({state.Epoch}, pid {seen.Pid})", new VmActive(vm, state.Epoch, seen.Pid));
+
+        var hasFailed = state is not { Failures: 0, Tries: 0, PowerOffs: 0, GaveUpOn.IsEmpty: true };
+        var isSteady = v.Now - seen.Since > own.Config?.SteadyAfter;
+        return hasFailed && isSteady ? Decision.Record("steady", $"{vm} is stable again", new VmSteady(vm, state.Epoch)) : null;
+    }
+
+    /// <summary>Nobody executes a stop that this agent process did not commit. Without a reason to leave, the VM keeps running.</summary>
+    private static bool KeepsRunning(ClusterState s, View v, in SeenVm own)
+    {
+        if (own.State.Phase != VmPhase.Stopping) return true;
+        return !v.Permits(own.State.Stop) && StopReasons.WhyLeave(s, v, own) is null;
+    }
+
+    private static Decision? ObserveEnd(ClusterState s, View v, in SeenVm own, Refusals no)
+    {
+        var (vm, state, seen, _) = own;
+        var isMaintenance = s.Maintenance is not null;
+        if (isMaintenance && HasEnded(s, v, own))
+            no.Alarm(AlarmKind.Maintenance, vm.Value, $"{vm} has ended ({seen.Detail}): it is not restarted because maintenance is on");
+
+        var wasActive = state.Phase == VmPhase.Active && seen.IsGone;
+        if (!wasActive && !HasOwnStartEnded(v, own)) return null;
+        if (MigrationRules.IsHandOverDue(s, vm)) return null;
+
+        // Beside older members, maintenance ends without a search, so the missing process must be noticed then.
+        var isRecordedInMaintenance = wasActive && Searches.CanSearch(s);
+        if (isMaintenance && !isRecordedInMaintenance) return null;
+
+        if (seen.Blocked > 0) return ObserveBlocked(s, v, own, no);
+        if (OperationRules.Exit(s, v, own) is { } exit) return exit;
+        if (isMaintenance)
+            return Decision.Record("exit", $"{vm} has ended on {v.Self} ({seen.Detail})", new VmExited(vm, state.Epoch, ByGuest: false));
+
+        var failed = new VmFailed(vm, state.Epoch, seen.Detail);
+        return Vanished(s, v, own, failed) ?? RestartOrFail(s, v, own, failed);
+    }
+
+    /// <summary>Whether this agent's newest start has failed, or its process has ended.</summary>
+    private static bool HasOwnStartEnded(View v, in SeenVm own)
+    {
+        if (own.State.Start is not { } start || start.Run != v.Run) return false;
+        return own.Seen is { IsGone: true, Condition: not VmCondition.Absent } && own.Seen.Order == start.Index;
+    }
+
+    private static Decision? ObserveBlocked(ClusterState s, View v, in SeenVm own, Refusals no)
+    {
+        var (vm, _, seen, _) = own;
+        var goesOnByItself = seen.Activity.IsStarting && v.Now - seen.Since < UsualBackgroundStart;
+        return goesOnByItself ? no.Say(vm.Value, $"{vm} is being started on {v.Self}: {seen.Detail}") : Retry(s, v, own);
+    }
+
+    private static Decision RestartOrFail(ClusterState s, View v, in SeenVm own, VmFailed failed)
+    {
+        var (vm, state, seen, _) = own;
+        var after = s.Evolve([failed], s.Index + 1);
+        if (Eligibility.OfStart(after, v, own with { State = after.Vm(vm) }) is not null)
+            return Decision.Record("failed", $"{vm} has ended ({seen.Detail})", failed);
+
+        var starting = new VmStarting(vm, state.Epoch, state.Owner!.Incarnation, v.Run);
+        return Decision.Record("restart", $"{vm} has ended ({seen.Detail}): started again on {v.Self}", failed, starting);
     }
 
     /// <summary>Rule 20: begins a search for a VM that has gone for another reason than a crash. Null if it cannot be elsewhere.</summary>

@@ -12,8 +12,8 @@ internal static class MemberRules
         var started = new AgentStarted(v.Self, v.Run, v.Version);
         if (joins)
         {
-            var life = host.HighestBoot.Next();
-            return Decision.Record("join", $"{v.Self} joined as {life}", new HostJoined(v.Self, life, v.Boot, v.Macs, v.CanSleep), started)
+            var boot = host.HighestBoot.Next();
+            return Decision.Record("join", $"{v.Self} joined as {boot}", new HostJoined(v.Self, boot, v.Boot, v.Macs, v.CanSleep), started)
                 .On($"boot {v.Boot}");
         }
         return Decision.Record("agent", $"the agent of {v.Self} started", started);
@@ -118,7 +118,8 @@ internal static class MemberRules
     /// Whether a member has heard us recently. With <paramref name="wellItself"/>, it must also be healthy and heard directly.
     /// </summary>
     private static bool SomebodyHearsUs(ClusterState s, View v, bool wellItself) =>
-        v.Peers.Values.Any(p => p.HearsUs is { } at && v.Now - at < s.Config.Timers.SuspectAfter && (!wellItself || p is { Direct: true, Verdict: Verdict.Alive }));
+        v.Peers.Values.Any(p => p.HearsUs is { } at && v.Now - at < s.Config.Timers.SuspectAfter
+            && (!wellItself || p is { Direct: true, Verdict: Verdict.Alive }));
 
     /// <summary>A maintenance with an end ends by itself.</summary>
     public static Decision? EndMaintenance(ClusterState s, View v, Refusals no) => s.Maintenance switch
@@ -181,7 +182,8 @@ internal static class MemberRules
     /// </summary>
     public static Decision? Forget(ClusterState s, View v, Refusals no)
     {
-        if (!v.IsHost || s.Host(v.Self) is not { Fences: > 0, IsLiving: true, IsClosed: false } me || me.Boot != v.Boot || !v.Well) return null;
+        if (!v.IsHost || s.Host(v.Self) is not { Fences: > 0, IsLiving: true, IsClosed: false } me || me.Boot != v.Boot || !v.Well)
+            return null;
         if (!SomebodyHearsUs(s, v, wellItself: true)) return null;
         return v.Now - v.Started > s.Config.Timers.FenceWindow
             ? Decision.Record(

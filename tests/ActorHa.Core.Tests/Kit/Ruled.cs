@@ -57,7 +57,7 @@ internal static class Ruled
     public static Placed Place(this Case c, VmName vm) => c.Plan().Placed.Single(placed => placed.Vm == vm);
 
     /// <summary>The whole placement, with all eligible hosts usable.</summary>
-    public static Plan Plan(this Case c) => Placer.Work(c.State, c.State.Config.Hosts.Keys.Where(h => c.State.Host(h).IsFit).ToHashSet());
+    public static Plan Plan(this Case c) => PlanBuilder.Build(c.State, c.State.Config.Hosts.Keys.Where(h => c.State.Host(h).IsFit).ToHashSet());
 
     /// <summary>The VMs whose move the decision orders.</summary>
     public static string Moves(this Told told) =>
