@@ -30,7 +30,7 @@ internal sealed class HostOutage(ClusterState s, View v, ClusterReadModel readMo
 
     /// <summary>The failover that its last fence began; null if that is no longer among the newest entries.</summary>
     public PastFailover? Failover =>
-        readModel.Find(_state.LastFenced) is { } proof ? PastFailover.Read(proof, [.. Newest], s.Config.Timers) : null;
+        Newest.LastOrDefault(ProvesHostOff) is { } proof ? PastFailover.Read(proof, [.. Newest], s.Config.Timers) : null;
 
     private IEnumerable<JournalEntry> Newest => readModel.Entries(null, ClusterReadModel.EntriesKept).Select(learned => learned.Entry);
 
@@ -49,4 +49,6 @@ internal sealed class HostOutage(ClusterState s, View v, ClusterReadModel readMo
             if (entry.Events.OfType<FenceRequested>().FirstOrDefault(e => e.Host == host) is { } request) return (entry, request);
         return null;
     }
+
+    private bool ProvesHostOff(JournalEntry entry) => entry.Events.OfType<HostFenced>().Any(fenced => fenced.Host == host);
 }

@@ -37,7 +37,7 @@ public sealed class SituationTests
         Assert.Equal(("mail is down", null), Lead());
         Assert.Equal(("mail is down", "actorha fence confirm applejack"), Lead(AlarmKind.NotProvenOff));
 
-        Record(Proof, new VmAssigned(Mail, Self, Boot, new(3)));
+        Record(Proof with { Proof = new(Core.Proof.Person, []) }, new VmAssigned(Mail, Self, Boot, new(3)));
         Record(new VmActive(Mail, new(3), 7));
         Assert.Matches(
             "^mail is back after .* s. applejack stopped responding and was fenced. rainbowdash has taken over mail.* power on applejack$",
