@@ -2,4 +2,4 @@ using ActorHa.Agent.Composition;
 using ActorHa.Agent.Os;
 
 MemoryTrimmer.UseOneArena();
-return await AgentProgram.RunAsync(args, RealParts.Build);
+return await AgentProgram.RunAsync(args, ProductionDrivers.Build);

@@ -61,7 +61,8 @@ public sealed class AgentClient(string socket, TimeSpan requestTimeout)
         try
         {
             using var connection = await ConnectAsync(deadline.Token);
-            var (status, body) = await AgentExchange.AskAsync(connection, method, new Uri(Agent, path).PathAndQuery, json, deadline.Token);
+            var (status, body) =
+                await AgentHttpExchange.AskAsync(connection, method, new Uri(Agent, path).PathAndQuery, json, deadline.Token);
             if (status is >= 200 and < 300)
                 return JsonSerializer.Deserialize(body.Span, Json.For<T>()) ?? throw new JsonException("null");
             var text = Terminal.Plain(Problem(status, body));

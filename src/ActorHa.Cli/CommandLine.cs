@@ -83,7 +83,7 @@ public sealed class CommandLine
         var parsed = _root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Errors.Count > 0)
         {
-            var meant = Misspelt.Explain(parsed, _root);
+            var meant = UsageHints.Explain(parsed, _root);
             foreach (var why in meant is null ? parsed.Errors.Select(e => e.Message) : [meant])
                 await _terminal.Error.WriteLineAsync($"actorha: {Terminal.Plain(why)}");
             await _terminal.Error.WriteLineAsync("actorha: run with --help for usage");
@@ -256,12 +256,13 @@ public sealed class CommandLine
     });
 
     // The action runs on another thread, so that the first Ctrl-C ends the program even while it blocks on a pipe or a prompt.
-    private void Act(Command command, Func<Call, ParseResult, Task<int>> act) => command.SetAction((parsed, cancel) => Task.Run(async () =>
+    private void Act(Command command, Func<CommandContext, ParseResult, Task<int>> act) =>
+        command.SetAction((parsed, cancel) => Task.Run(async () =>
     {
         var path = parsed.GetValue(_socket) ?? _terminal.DefaultSocket;
         Units.TryDuration(parsed.GetRequiredValue(_timeout), out var requestTimeout);
         var agent = new AgentClient(path, requestTimeout);
-        return await act(new Call(_terminal, agent, cancel), parsed);
+        return await act(new CommandContext(_terminal, agent, cancel), parsed);
     }, CancellationToken.None));
 
     // One place where failures become exit codes.

@@ -18,7 +18,7 @@ public static class ExitCodes
     public const int NoAnswer = 3;
 
     /// <summary>Something needs attention; <see cref="Help"/> lists the causes.</summary>
-    public const int NotWell = 4;
+    public const int NeedsAttention = 4;
 
     /// <summary>For --help. A test keeps the causes of code 4 equal to those in docs/operate.md.</summary>
     public const string Help = """

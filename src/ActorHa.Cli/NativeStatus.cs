@@ -36,7 +36,7 @@ public sealed record NativeStatus(bool Json, string? Socket)
         var agent = new AgentClient(Socket ?? terminal.DefaultSocket, timeout) { Json = CliJson.Generated };
         try
         {
-            var call = new Call(terminal, agent, CancellationToken.None);
+            var call = new CommandContext(terminal, agent, CancellationToken.None);
             return await (Resource is null
                 ? StatusCommand.RunAsync(call, Json, watch: false)
                 : call.SendAsync(ApiContract.FencePeer, new FencePeerCommand(Resource)));

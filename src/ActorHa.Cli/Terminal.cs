@@ -53,7 +53,7 @@ public sealed record Terminal
     public string DefaultSocket => Variable("ACTORHA_SOCKET") is { Length: > 0 } named ? named : ApiContract.DefaultSocket;
 
     /// <summary>The local machine's files and programs.</summary>
-    public Host Host { get; init; } = Host.This;
+    public LocalMachine Host { get; init; } = LocalMachine.This;
 
     /// <summary>The command line that starts this program. For a portable build it begins with dotnet.</summary>
     public IReadOnlyList<string> Program { get; init; } = HookSettings.InstalledCommand();

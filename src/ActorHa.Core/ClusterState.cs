@@ -70,7 +70,7 @@ public sealed record ClusterState
     [Since("0.5.0")]
     public ImmutableArray<UnsentWrites> UnsentWrites { get; init; } = [];
 
-    /// <summary>DRBD resources by name. Read them with <see cref="Core.Replicas.Of"/>.</summary>
+    /// <summary>DRBD resources by name. Read them with <see cref="Core.DrbdCopies.Of"/>.</summary>
     [Since("0.4.0")]
     public ImmutableSortedDictionary<string, ReplicaState> Replicas
     {

@@ -20,7 +20,7 @@ public sealed record Decision(string Rule, string Because, ImmutableArray<Event>
 
     /// <summary>A command is refused.</summary>
     public static Decision Refused(string because, bool isTemporary = false) =>
-        new("refused", PlainText.Short(because, InputSanitizer.MostSentence), [], []) { IsTemporary = isTemporary };
+        new("refused", PlainText.Short(because, InputSanitizer.MaxSentence), [], []) { IsTemporary = isTemporary };
 
     /// <summary>See <see cref="IsForAnotherMember"/>.</summary>
     public static Decision NotHere(string because) => Refused(because) with { IsForAnotherMember = true };

@@ -105,9 +105,10 @@ internal sealed class Derived(ClusterState state)
            select vm.Key,
     ];
 
-    /// <summary>See <see cref="ReplicaHosts.AreFollowed"/>. The most important come first.</summary>
+    /// <summary>See <see cref="ZfsReplicaHosts.AreFollowed"/>. The most important come first.</summary>
     public VmName[] FollowedReplicas => _followedReplicas ??=
-        [.. state.Config.Vms.Keys.Where(vm => ReplicaHosts.AreFollowed(state, vm)).OrderByDescending(vm => state.Config.Vms[vm].Priority)];
+        [.. state.Config.Vms.Keys.Where(vm => ZfsReplicaHosts.AreFollowed(state, vm))
+            .OrderByDescending(vm => state.Config.Vms[vm].Priority)];
 
     /// <summary>VMs that their owners are stopping.</summary>
     public KeyValuePair<VmName, VmState>[] Stopping => _stopping ??= Array.FindAll(Vms, vm => state.PhaseOf(vm.Key) == VmPhase.Stopping);
@@ -143,7 +144,7 @@ internal sealed class Derived(ClusterState state)
     public Refusal[] BlockedStarts => _blockedStarts ??= [.. WaitingVms.BlockedStarts(state)];
 
     /// <summary>Whether <see cref="Placer.Place"/> has any VM to place, wherever it may go.</summary>
-    public bool AnyHomeless => _anyHomeless ??= state.Config.Vms.Keys.Any(vm => Placer.IsHomeless(state, vm));
+    public bool AnyNeedsHost => _anyHomeless ??= state.Config.Vms.Keys.Any(vm => Placer.NeedsHost(state, vm));
 
     /// <summary>
     /// Whether others can start any VM (<see cref="VmConfig.HasOtherStarters"/>), or could when one was added. Such a VM waits for each

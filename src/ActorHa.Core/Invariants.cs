@@ -17,7 +17,7 @@ public static class Invariants
         }
         // I4: never two open requests in opposite directions; of two hosts, at most one has a fence pending.
         var closed = after.Config.Hosts.Keys.Count(h => after.Host(h).TakesFenceSlot);
-        return closed > FenceBrake.MostClosed(after) ? $"I4: {closed} hosts are closed at once" : null;
+        return closed > FenceBrake.MaxClosed(after) ? $"I4: {closed} hosts are closed at once" : null;
     }
 
     private static string? Breach(ClusterState s, Event e) => CheckMode(s, e) ?? e switch

@@ -33,7 +33,7 @@ public sealed record Orders(
     /// <summary>
     /// Whether the orders can change without an entry: a power-on waits for its time, and a migration depends on the quorum.
     /// </summary>
-    internal static bool GoByTheClock(ClusterState s, View v)
+    internal static bool DependOnTime(ClusterState s, View v)
     {
         foreach (var (_, h) in s.EachHost())
             if (h.PowerOn?.Executor == v.Self) return true;

@@ -57,7 +57,8 @@ public sealed record View
     public string VotersSay { get; init; } = "";
 
     /// <summary>Hosts to be powered on without quorum; kept until that is recorded.</summary>
-    public ImmutableSortedDictionary<MemberName, UnrecordedOn> OnWithoutQuorum { get; init; } = ImmutableSortedDictionary<MemberName, UnrecordedOn>.Empty;
+    public ImmutableSortedDictionary<MemberName, UnrecordedOn> OnWithoutQuorum { get; init; } =
+        ImmutableSortedDictionary<MemberName, UnrecordedOn>.Empty;
 
     /// <summary>The view of each other member.</summary>
     public ImmutableSortedDictionary<MemberName, PeerView> Peers { get; init; } = ImmutableSortedDictionary<MemberName, PeerView>.Empty;
@@ -98,11 +99,11 @@ public sealed record View
     /// <summary>What this host has last found out about the VMs' disks.</summary>
     public ImmutableSortedDictionary<VmName, DiskFacts> Storage { get; init; } = ImmutableSortedDictionary<VmName, DiskFacts>.Empty;
 
-    /// <summary>See <see cref="StorageSaid.UnmanagedReplicas"/>.</summary>
+    /// <summary>See <see cref="StorageReported.UnmanagedReplicas"/>.</summary>
     public DiskFacts UnmanagedReplicas { get; init; } = DiskFacts.None;
 
     /// <summary>What this member's health monitor has found.</summary>
-    public GuestsSaid Guests { get; init; } = GuestsSaid.Nothing;
+    public GuestHealthReported Guests { get; init; } = GuestHealthReported.Nothing;
 
     /// <summary>Whether this host's driver can migrate VMs live.</summary>
     public bool CanMigrate { get; init; }
@@ -129,10 +130,12 @@ public sealed record View
     public string WhyUnwell { get; init; } = "";
 
     /// <summary>The reports of this member's fencers.</summary>
-    public ImmutableSortedDictionary<MemberName, FencerReport> Fencers { get; init; } = ImmutableSortedDictionary<MemberName, FencerReport>.Empty;
+    public ImmutableSortedDictionary<MemberName, FencerReport> Fencers { get; init; } =
+        ImmutableSortedDictionary<MemberName, FencerReport>.Empty;
 
     /// <summary>The results of this member's checks of each host's fencing.</summary>
-    public ImmutableSortedDictionary<MemberName, Protection> Protections { get; init; } = ImmutableSortedDictionary<MemberName, Protection>.Empty;
+    public ImmutableSortedDictionary<MemberName, Protection> Protections { get; init; } =
+        ImmutableSortedDictionary<MemberName, Protection>.Empty;
 
     /// <summary>Rule 2: the indices of entries that this agent process has appended and knows to be committed.</summary>
     public ImmutableSortedSet<long> OwnEntries { get; init; } = [];
@@ -160,7 +163,7 @@ public sealed record View
     public Silences Silences { get; init; } = Silences.None;
 
     /// <summary>How far this host is with giving its VMs back; null = it has not begun.</summary>
-    public GiveBackSaid? GiveBack { get; init; }
+    public GiveBackReported? GiveBack { get; init; }
 
     /// <summary>See <see cref="OtherAuthoritySeen"/>.</summary>
     public ImmutableArray<MemberName> OtherAuthority { get; init; } = [];
@@ -207,7 +210,7 @@ public sealed record View
     /// When a peer's agent was last known to be running: its last heartbeat, or else its join, or when this member began to listen. A boot
     /// that has just joined must not count as silent since before its join.
     /// </summary>
-    public Instant HeardOf(PeerView peer) => peer.HeardAt ?? (peer.LifeLearned > Started ? peer.LifeLearned.Value : Started);
+    public Instant HeardOf(PeerView peer) => peer.HeardAt ?? (peer.BootLearnedAt > Started ? peer.BootLearnedAt.Value : Started);
 
     /// <summary>The view after this process has learned of the entry that leads from one state to the other.</summary>
     public View Learn(ClusterState before, ClusterState after, Instant now)

@@ -17,14 +17,14 @@ internal sealed class DashboardContent : IDisposable
     private const int MaxWaiting = 64;
     private static readonly TimeSpan Keep = TimeSpan.FromMilliseconds(500);
 
-    private readonly Worker _worker = new("dashboard", MaxWaiting);
+    private readonly ThrottledWorker _worker = new("dashboard", MaxWaiting);
     private readonly PageRenderer _renderer = new();
     private readonly IDashboardSource _source;
     private readonly TimeProvider _time;
     private readonly bool _hasPassword;
-    private readonly Recent<ClusterPicture> _picture;
-    private readonly Recent<RenderedOverview> _overview, _withButtons;
-    private readonly Recent<byte[]> _metrics;
+    private readonly ExpiringValue<DashboardSnapshot> _picture;
+    private readonly ExpiringValue<RenderedOverview> _overview, _withButtons;
+    private readonly ExpiringValue<byte[]> _metrics;
 
     public DashboardContent(IDashboardSource source, TimeProvider time, bool hasPassword)
     {
@@ -34,7 +34,7 @@ internal sealed class DashboardContent : IDisposable
         _metrics = new(Keep, time, () => OfPictureAsync(ClusterMetrics.Export));
     }
 
-    public Task<ClusterPicture> PictureAsync() => _picture.GetAsync();
+    public Task<DashboardSnapshot> PictureAsync() => _picture.GetAsync();
 
     public Task<RenderedOverview> OverviewAsync(bool mayAct) => (mayAct ? _withButtons : _overview).GetAsync();
 
@@ -94,13 +94,13 @@ internal sealed class DashboardContent : IDisposable
 
     public void Dispose() => _worker.Dispose();
 
-    private async Task<T> OfPictureAsync<T>(Func<ClusterPicture, T> make)
+    private async Task<T> OfPictureAsync<T>(Func<DashboardSnapshot, T> make)
     {
         var picture = await _picture.GetAsync();
         return await _worker.RunAsync(() => make(picture));
     }
 
-    private Recent<RenderedOverview> Overview(bool mayAct)
+    private ExpiringValue<RenderedOverview> Overview(bool mayAct)
     {
         RenderedOverview? last = null;
         return new(Keep, _time, () => OfPictureAsync(picture =>
@@ -111,7 +111,7 @@ internal sealed class DashboardContent : IDisposable
         }));
     }
 
-    private Dictionary<string, object?> Frame(ClusterPicture picture, bool mayAct = false) => new()
+    private Dictionary<string, object?> Frame(DashboardSnapshot picture, bool mayAct = false) => new()
     {
         [nameof(ClusterPage.Picture)] = picture,
         [nameof(ClusterPage.HasPassword)] = _hasPassword || mayAct,

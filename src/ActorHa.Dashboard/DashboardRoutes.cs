@@ -37,7 +37,7 @@ internal sealed partial class DashboardRoutes(
         {
             var (status, why) = e switch
             {
-                BusyException or TimeoutException => (503, "The dashboard is busy. Try again in a moment."),
+                DashboardBusyException or TimeoutException => (503, "The dashboard is busy. Try again in a moment."),
                 TooManyAttemptsException => (429, e.Message),
                 BadHttpRequestException or InvalidDataException => (400, "The request cannot be read."),
                 _ => (500, "Internal error: see the agent's log."),

@@ -16,14 +16,14 @@ namespace ActorHa.Dashboard;
 public sealed class DashboardServer : IAsyncDisposable
 {
     /// <summary>The limit of concurrent connections. An open page holds one or two.</summary>
-    public const int MostConnections = 256;
+    public const int MaxConnections = 256;
 
     private const int ConnectionsPerSecond = 50, RequestsPerSecond = 200, BufferBytes = 16 << 10;
     private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(10);
 
     private readonly TokenBucketRateLimiter _connections = Limiter(ConnectionsPerSecond);
     private readonly TokenBucketRateLimiter _requests = Limiter(RequestsPerSecond);
-    private readonly Worker _passwords = new("dashboard login", maxWaiting: 4);
+    private readonly ThrottledWorker _passwords = new("dashboard login", maxWaiting: 4);
     private readonly CancellationTokenSource _stopping = new();
     private readonly DashboardContent _content;
     private readonly DashboardFiles _files;
@@ -82,14 +82,14 @@ public sealed class DashboardServer : IAsyncDisposable
         TokenLimit = perSecond / 2,
         TokensPerPeriod = perSecond / 2,
         ReplenishmentPeriod = TimeSpan.FromSeconds(0.5),
-        QueueLimit = MostConnections,
+        QueueLimit = MaxConnections,
     });
 
     private void Configure(KestrelServerOptions kestrel, DashboardSettings settings)
     {
         kestrel.AddServerHeader = false;
         var limits = kestrel.Limits;
-        limits.MaxConcurrentConnections = MostConnections;
+        limits.MaxConcurrentConnections = MaxConnections;
         limits.MaxRequestBodySize = 4 << 10;
         limits.MaxRequestHeadersTotalSize = BufferBytes;
         limits.MaxResponseBufferSize = BufferBytes;

@@ -17,7 +17,7 @@ public interface IDashboardSource
     Task<CommandResult> ActAsync(DashboardAction action, string user);
 
     /// <summary>The cluster now.</summary>
-    ClusterPicture Picture();
+    DashboardSnapshot Picture();
 
     /// <summary>The newest entries of the journal that pass a filter.</summary>
     Task<HistoryDto> HistoryAsync(HistoryFilter filter);
@@ -26,7 +26,7 @@ public interface IDashboardSource
 /// <summary>The cluster at one moment, as one member sees it.</summary>
 /// <param name="Status">What <c>actorha status</c> shows.</param>
 /// <param name="Forecast">What <c>actorha forecast</c> shows.</param>
-public sealed record ClusterPicture(StatusDto Status, ForecastDto Forecast)
+public sealed record DashboardSnapshot(StatusDto Status, ForecastDto Forecast)
 {
     /// <summary>The agent's version.</summary>
     public string Version { get; init; } = "";

@@ -50,9 +50,9 @@ public sealed record HoconDocument(HoconObject Root, IReadOnlyList<HoconError> E
     {
         sources ??= HoconSources.None;
         var errors = new ErrorList();
-        var parser = new Parser(sources, errors);
+        var parser = new HoconParser(sources, errors);
         var raw = parser.ReadFile(text, file);
-        var resolver = new Resolver(raw, sources, errors);
+        var resolver = new HoconReferenceResolver(raw, sources, errors);
         var root = errors.Full ? HoconObject.Empty(raw.Origin) : resolver.ResolveRoot();
         return new(root, errors.All, !parser.Included && !resolver.AskedEnvironment, text)
         {

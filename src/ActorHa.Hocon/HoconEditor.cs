@@ -61,7 +61,7 @@ public static class HoconEditor
 
     private static List<KeySpan> Spans(string text)
     {
-        var parser = new Parser(HoconSources.None, new ErrorList()) { Spans = [] };
+        var parser = new HoconParser(HoconSources.None, new ErrorList()) { Spans = [] };
         parser.ReadFile(text, "configuration");
         return parser.Spans;
     }

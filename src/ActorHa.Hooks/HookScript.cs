@@ -4,7 +4,7 @@ namespace ActorHa.Hooks;
 
 /// <summary>The host's settings that are written into a hook script.</summary>
 /// <param name="Driver">The hypervisor that calls the hook: <c>libvirt</c> or <c>proxmox</c>.</param>
-/// <param name="List">Folder with the list of managed VMs (<see cref="ManagedList"/>); empty: it lets every start pass.</param>
+/// <param name="List">Folder with the list of managed VMs (<see cref="ManagedVmList"/>); empty: it lets every start pass.</param>
 /// <param name="Permits">Folder with the agent's permits to start.</param>
 /// <param name="Socket">Where the agent listens.</param>
 /// <param name="Actorha">The command line that starts <c>actorha</c>.</param>
@@ -66,7 +66,7 @@ public static class HookScript
     public static bool IsOurs(string text) => text.Contains($"\n{Ours}", StringComparison.Ordinal);
 
     /// <summary>Whether a script is the one that this version generates.</summary>
-    public static bool IsNew(string text) => text.EndsWith(Body, StringComparison.Ordinal);
+    public static bool IsCurrentVersion(string text) => text.EndsWith(Body, StringComparison.Ordinal);
 
     /// <summary>The folder with the list that a hook of ours reads; null where it reads none, and lets every start pass.</summary>
     public static string? ListOf(string? text)
@@ -76,7 +76,7 @@ public static class HookScript
     }
 
     /// <summary>Returns the script with its list removed, so that it allows every start.</summary>
-    public static string Silent(string text) => LineOfList(text) is { } line ? text.Replace($"\n{line}\n", $"\n{List}'\n") : text;
+    public static string Disabled(string text) => LineOfList(text) is { } line ? text.Replace($"\n{line}\n", $"\n{List}'\n") : text;
 
     private static string? LineOfList(string text) => text.Split('\n').FirstOrDefault(l => l.StartsWith(List, StringComparison.Ordinal));
 

@@ -38,7 +38,7 @@ public interface IHook
 public static class AllHooks
 {
     /// <summary>Creates the hooks for a host.</summary>
-    public static IReadOnlyList<IHook> Of(Host host) => [new LibvirtHook(host), new ProxmoxHook(host)];
+    public static IReadOnlyList<IHook> Of(LocalMachine host) => [new LibvirtHook(host), new ProxmoxHook(host)];
 }
 
 /// <summary>The state of a hypervisor's hook on one host.</summary>

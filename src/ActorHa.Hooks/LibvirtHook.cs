@@ -4,7 +4,7 @@ namespace ActorHa.Hooks;
 /// Installs the hook as a separate file in <c>qemu.d</c>. libvirt calls those files in turn after the host's own hook, so no existing hook
 /// is changed.
 /// </summary>
-public sealed class LibvirtHook(Host host) : IHook
+public sealed class LibvirtHook(LocalMachine host) : IHook
 {
     private static readonly string[] Daemons = ["libvirtd", "virtqemud"];
     private readonly string _hooks = host.At("/etc/libvirt/hooks");
@@ -21,22 +21,22 @@ public sealed class LibvirtHook(Host host) : IHook
     /// <inheritdoc/>
     public HookState Look(string? list)
     {
-        var text = WholeFile.Read(_file);
-        var vms = ManagedList.Count(list ?? HookScript.ListOf(text), Driver);
+        var text = HookFileAccess.Read(_file);
+        var vms = ManagedVmList.Count(list ?? HookScript.ListOf(text), Driver);
         if (text is null) return new HookState(Driver, false, false, vms, "no hook") { IsDeclined = File.Exists(_declined) };
         if (!HookScript.IsOurs(text))
             return new HookState(Driver, false, false, vms, $"{_file} is not ActorHa's hook") { Obstacle = $"rename {_file}" };
-        var why = HookFile.WhyNot(_file, text, list);
+        var why = HookScriptCheck.WhyNot(_file, text, list);
         return new HookState(Driver, true, why is null, vms, why ?? "");
     }
 
     /// <inheritdoc/>
     public HookReport On(HookSettings settings, IReadOnlyList<string> without)
     {
-        if (WholeFile.Read(_file) is { } there && !HookScript.IsOurs(there))
+        if (HookFileAccess.Read(_file) is { } there && !HookScript.IsOurs(there))
             return new HookReport([], [$"{_file} is not ActorHa's hook: rename it"]);
         Directory.CreateDirectory(_folder);
-        WholeFile.Write(_file, HookScript.Text(settings, host.Root), WholeFile.Program, _hooks);
+        HookFileAccess.Write(_file, HookScript.Text(settings, host.Root), HookFileAccess.Program, _hooks);
         File.Delete(_declined);
         return new HookReport([$"libvirt now calls {_file}"], [.. Reload()]);
     }
@@ -51,7 +51,8 @@ public sealed class LibvirtHook(Host host) : IHook
     public HookReport Off()
     {
         if (File.Exists(_declined)) File.Delete(_declined);
-        if (WholeFile.Read(_file) is not { } text || !HookScript.IsOurs(text)) return new HookReport(["libvirt has no ActorHa hook"], []);
+        if (HookFileAccess.Read(_file) is not { } text || !HookScript.IsOurs(text))
+            return new HookReport(["libvirt has no ActorHa hook"], []);
         File.Delete(_file);
         if (!Directory.EnumerateFileSystemEntries(_folder).Any()) Directory.Delete(_folder);
         return new HookReport([$"{_file} was removed: libvirt starts VMs without checking with ActorHa"], []);
@@ -62,9 +63,9 @@ public sealed class LibvirtHook(Host host) : IHook
     {
         foreach (var daemon in Daemons)
         {
-            var pid = WholeFile.Read(host.At($"/run/{daemon}.pid"))?.Trim();
+            var pid = HookFileAccess.Read(host.At($"/run/{daemon}.pid"))?.Trim();
             // A stopped daemon finds the hook when it starts, and its old process ID may have been reused.
-            if (pid is null || WholeFile.Read(host.At($"/proc/{pid}/comm"))?.Trim() != daemon) continue;
+            if (pid is null || HookFileAccess.Read(host.At($"/proc/{pid}/comm"))?.Trim() != daemon) continue;
             if (host.Run("kill", ["-HUP", pid]) is { } why)
                 yield return $"{daemon} may not have loaded it yet: run systemctl reload {daemon} ({why})";
         }

@@ -11,15 +11,15 @@ internal sealed class ProxmoxGuests(string cluster)
         ["hostname", "net", "rootfs", "mp", "unused", "parent", "lock", "protection", "tags", "onboot", "hookscript"];
 
     /// <summary>The IDs of this node's guests.</summary>
-    public IEnumerable<string> Here() => ProxmoxKind.All.Select(kind => Path.Combine(cluster, kind.Folder))
+    public IEnumerable<string> Here() => ProxmoxGuestKind.All.Select(kind => Path.Combine(cluster, kind.Folder))
         .Where(Directory.Exists)
         .SelectMany(folder => Directory.GetFiles(folder, "*.conf"))
         .Select(file => Path.GetFileNameWithoutExtension(file))
         .Order(StringComparer.Ordinal);
 
     /// <summary>The kind of a guest of this node.</summary>
-    public ProxmoxKind KindOf(string id) =>
-        File.Exists(FileOf(cluster, ProxmoxKind.Container, id)) ? ProxmoxKind.Container : ProxmoxKind.Vm;
+    public ProxmoxGuestKind KindOf(string id) =>
+        File.Exists(FileOf(cluster, ProxmoxGuestKind.Container, id)) ? ProxmoxGuestKind.Container : ProxmoxGuestKind.Vm;
 
     /// <summary>The current settings of a guest of this node; empty if it is not here.</summary>
     public Dictionary<string, string> Settings(string id) => Read(FileOf(cluster, KindOf(id), id));
@@ -29,7 +29,7 @@ internal sealed class ProxmoxGuests(string cluster)
     {
         var folder = Path.Combine(cluster, "nodes");
         string[] nodes = [cluster, .. Directory.Exists(folder) ? Directory.GetDirectories(folder) : []];
-        var files = nodes.SelectMany(node => ProxmoxKind.All.Select(kind => FileOf(node, kind, id)));
+        var files = nodes.SelectMany(node => ProxmoxGuestKind.All.Select(kind => FileOf(node, kind, id)));
         return files.FirstOrDefault(File.Exists) is { } file ? Read(file) : [];
     }
 
@@ -45,9 +45,9 @@ internal sealed class ProxmoxGuests(string cluster)
         return string.Join('\n', copied.OrderBy(setting => setting.Key, StringComparer.Ordinal));
     }
 
-    private static string FileOf(string node, ProxmoxKind kind, string id) => Path.Combine(node, kind.Folder, $"{id}.conf");
+    private static string FileOf(string node, ProxmoxGuestKind kind, string id) => Path.Combine(node, kind.Folder, $"{id}.conf");
 
-    private static Dictionary<string, string> Read(string file) => ProxmoxVmLine.Read(WholeFile.Read(file) ?? "")
+    private static Dictionary<string, string> Read(string file) => ProxmoxVmLine.Read(HookFileAccess.Read(file) ?? "")
         .Where(line => line is { Section: ProxmoxVmSection.Current, Key: not null })
         .DistinctBy(line => line.Key)
         .ToDictionary(line => line.Key!, line => line.Value);

@@ -6,7 +6,7 @@ namespace ActorHa.Hooks;
 /// Installs the hook as each managed VM's <c>hookscript</c>. Proxmox VE starts no VM whose script is missing, so the setting is made only
 /// once every host has the file. A VM's previous script is recorded in a note in /etc/pve, and the hook calls it.
 /// </summary>
-public sealed class ProxmoxHook(Host host) : IHook
+public sealed class ProxmoxHook(LocalMachine host) : IHook
 {
     private const string Name = "actorha-hook";
 
@@ -28,11 +28,11 @@ public sealed class ProxmoxHook(Host host) : IHook
     public HookState Look(string? list)
     {
         var place = Place();
-        var text = place is null ? null : WholeFile.Read(FileOn(place));
-        var vms = ManagedList.Count(list ?? HookScript.ListOf(text), Driver);
+        var text = place is null ? null : HookFileAccess.Read(FileOn(place));
+        var vms = ManagedVmList.Count(list ?? HookScript.ListOf(text), Driver);
         if (place is null) return new HookState(Driver, false, false, vms, "no hook") { Obstacle = NoPlace() };
         if (text is null) return new HookState(Driver, false, false, vms, "no hook");
-        if (HookFile.WhyNot(FileOn(place), text, list) is { } why) return new HookState(Driver, true, false, vms, why);
+        if (HookScriptCheck.WhyNot(FileOn(place), text, list) is { } why) return new HookState(Driver, true, false, vms, why);
         var used = HookScript.ListOf(text)!;
         var (come, left) = Changed(used, place);
         var detail = come.Count == 0 ? "" : $"{string.Join(", ", come)} do not use it yet";
@@ -47,7 +47,7 @@ public sealed class ProxmoxHook(Host host) : IHook
     {
         if (Place() is not { } place) return new HookReport([], [NoPlace()]);
         var file = FileOn(place);
-        if (WholeFile.Read(file) is { } there && !HookScript.IsOurs(there))
+        if (HookFileAccess.Read(file) is { } there && !HookScript.IsOurs(there))
             return new HookReport([], [$"{file} is not ActorHa's hook: rename it"]);
         Write(file, settings);
         if (without.Count > 0 && !place.IsShared)
@@ -70,7 +70,7 @@ public sealed class ProxmoxHook(Host host) : IHook
         var done = new List<string>();
         var trouble = new List<string>();
         // A hook that was disabled is not added to further VMs.
-        if (Place() is not { } place || HookScript.ListOf(WholeFile.Read(FileOn(place))) != list) return new HookReport([], []);
+        if (Place() is not { } place || HookScript.ListOf(HookFileAccess.Read(FileOn(place))) != list) return new HookReport([], []);
         if (AreNotesIncomplete(list) && CompleteNotes(list) is { } failure)
             return new HookReport([], [$"the guests' own hookscripts cannot be noted: {failure}"]);
         var (come, left) = Changed(list, place);
@@ -96,11 +96,12 @@ public sealed class ProxmoxHook(Host host) : IHook
     {
         var done = new List<string>();
         var trouble = new List<string>();
-        foreach (var place in Storages().Where(s => WholeFile.Read(FileOn(s)) is { } text && HookScript.IsOurs(text)))
+        foreach (var place in Storages().Where(s => HookFileAccess.Read(FileOn(s)) is { } text && HookScript.IsOurs(text)))
         {
             // The script is disabled first, because that needs no quorum.
             var file = FileOn(place);
-            WholeFile.Write(file, HookScript.Silent(WholeFile.Read(file)!), WholeFile.Program, Path.GetDirectoryName(file)!);
+            HookFileAccess.Write(
+                file, HookScript.Disabled(HookFileAccess.Read(file)!), HookFileAccess.Program, Path.GetDirectoryName(file)!);
             foreach (var vm in _guests.Here().Where(vm => ScriptOf(vm) == VolumeOn(place)))
             {
                 if (GiveBack(vm) is { } why) trouble.Add($"VM {vm} still names {VolumeOn(place)}, which lets it start: {why}");
@@ -125,25 +126,25 @@ public sealed class ProxmoxHook(Host host) : IHook
     {
         var folder = Path.GetDirectoryName(file)!;
         Directory.CreateDirectory(folder);
-        WholeFile.Write(file, HookScript.Text(settings with { Earlier = _earlier }, host.Root), WholeFile.Program, folder);
+        HookFileAccess.Write(file, HookScript.Text(settings with { Earlier = _earlier }, host.Root), HookFileAccess.Program, folder);
     }
 
     /// <summary>Managed guests of this host that name our script and have no note: clones, and restored backups.</summary>
     private IEnumerable<string> Unnoted(string list) =>
-        new ManagedList(list).Ids(Driver).Where(vm => ScriptOf(vm) is { } script && IsOurs(script) && NoteOf(vm) is null);
+        new ManagedVmList(list).Ids(Driver).Where(vm => ScriptOf(vm) is { } script && IsOurs(script) && NoteOf(vm) is null);
 
     private bool AreNotesIncomplete(string list) =>
-        new ManagedList(list).Ids(Driver).Any() && !File.Exists(Path.Combine(_earlier, AllNoted));
+        new ManagedVmList(list).Ids(Driver).Any() && !File.Exists(Path.Combine(_earlier, AllNoted));
 
     /// <summary>Before 0.5.0, a guest without a script of its own got no note. It needs one, or it would be taken for a clone.</summary>
     private string? CompleteNotes(string list)
     {
-        foreach (var vm in new ManagedList(list).Ids(Driver))
+        foreach (var vm in new ManagedVmList(list).Ids(Driver))
         {
             // A node writes its note before it names our script, so the note is looked for second.
             var settings = _guests.OnAnyNode(vm);
             if (!IsOurs(settings.GetValueOrDefault("hookscript", "")) || File.Exists(Path.Combine(_earlier, vm))) continue;
-            if (WriteNote(vm, $"\n\n{ProxmoxIdentity.Of(settings.GetValueOrDefault)}\n") is { } why) return why;
+            if (WriteNote(vm, $"\n\n{ProxmoxGuestIdentity.Of(settings.GetValueOrDefault)}\n") is { } why) return why;
         }
         return WriteNote(AllNoted, "");
     }
@@ -151,9 +152,9 @@ public sealed class ProxmoxHook(Host host) : IHook
     /// <summary>What a VM named before our script: empty = nothing, null = not noted.</summary>
     private string? NoteOf(string vm)
     {
-        var note = WholeFile.Read(Path.Combine(_earlier, vm))?.Split('\n') ?? [];
+        var note = HookFileAccess.Read(Path.Combine(_earlier, vm))?.Split('\n') ?? [];
         // The note may be about a destroyed VM that had this ID.
-        return ProxmoxIdentity.Differ(note.ElementAtOrDefault(2), IdentityOf(vm)) ? null : note.FirstOrDefault();
+        return ProxmoxGuestIdentity.Differ(note.ElementAtOrDefault(2), IdentityOf(vm)) ? null : note.FirstOrDefault();
     }
 
     /// <summary>
@@ -165,7 +166,7 @@ public sealed class ProxmoxHook(Host host) : IHook
         if (_guests.OriginOf(vm) is not { } origin || !Directory.Exists(_earlier)) return null;
         var scripts = Directory.GetFiles(_earlier)
             .Where(note => Path.GetFileName(note) is var other && other != vm && _guests.OriginOf(other) == origin)
-            .Select(note => WholeFile.Read(note)?.Split('\n')[0]);
+            .Select(note => HookFileAccess.Read(note)?.Split('\n')[0]);
         return scripts.Distinct().ToList() is [{ Length: > 0 } script] ? script : null;
     }
 
@@ -224,7 +225,8 @@ public sealed class ProxmoxHook(Host host) : IHook
         }
     }
 
-    private IReadOnlyList<ProxmoxStorage> Storages() => ProxmoxStorage.Read(WholeFile.Read(Path.Combine(_cluster, "storage.cfg")) ?? "");
+    private IReadOnlyList<ProxmoxStorage> Storages() =>
+        ProxmoxStorage.Read(HookFileAccess.Read(Path.Combine(_cluster, "storage.cfg")) ?? "");
 
     /// <summary>
     /// The storage for the script. Local storage is preferred, because network storage may be unavailable when a VM must start.
@@ -259,16 +261,16 @@ public sealed class ProxmoxHook(Host host) : IHook
     private (List<string> Come, List<string> Left) Changed(string list, ProxmoxStorage place)
     {
         // A list that is missing is not an empty one.
-        var listed = new ManagedList(list);
+        var listed = new ManagedVmList(list);
         if (!listed.Exists) return ([], []);
         var managed = listed.Ids(Driver).ToHashSet();
         var naming = _guests.Here().ToLookup(vm => ScriptOf(vm) == VolumeOn(place));
         return ([.. naming[false].Where(IsManaged)], [.. naming[true].Where(vm => !managed.Contains(vm))]);
 
-        bool IsManaged(string vm) => managed.Contains(vm) && !ProxmoxIdentity.Differ(listed.IdentityOf(Driver, vm), IdentityOf(vm));
+        bool IsManaged(string vm) => managed.Contains(vm) && !ProxmoxGuestIdentity.Differ(listed.IdentityOf(Driver, vm), IdentityOf(vm));
     }
 
-    private string? IdentityOf(string vm) => ProxmoxIdentity.Of(_guests.Settings(vm).GetValueOrDefault);
+    private string? IdentityOf(string vm) => ProxmoxGuestIdentity.Of(_guests.Settings(vm).GetValueOrDefault);
 
     /// <summary>The hookscript that a VM of this host names; null = none.</summary>
     private string? ScriptOf(string vm) => _guests.Settings(vm).GetValueOrDefault("hookscript");

@@ -20,9 +20,9 @@ public static class StartPermits
     public static void AllowAll(string permits, DateTimeOffset? until)
     {
         var text = until?.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture) ?? Open;
-        if (WholeFile.Read(ForAll(permits)) == $"{text}\n") return;
+        if (HookFileAccess.Read(ForAll(permits)) == $"{text}\n") return;
         Directory.CreateDirectory(permits);
-        WholeFile.Write(ForAll(permits), $"{text}\n", WholeFile.Private, permits);
+        HookFileAccess.Write(ForAll(permits), $"{text}\n", HookFileAccess.Private, permits);
     }
 
     /// <summary>From now on each start needs a permit of its own.</summary>

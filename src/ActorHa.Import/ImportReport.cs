@@ -4,7 +4,7 @@ using ActorHa.Hocon;
 namespace ActorHa.Import;
 
 /// <summary>What the import has done with an item of a source file.</summary>
-internal enum Fate
+internal enum ImportFindingKind
 {
     /// <summary>The item was imported with the same meaning.</summary>
     TakenOver,
@@ -20,23 +20,23 @@ internal enum Fate
 }
 
 /// <summary>One line of the report.</summary>
-internal sealed record Finding(Origin At, Fate Fate, string Text);
+internal sealed record ImportFinding(Origin At, ImportFindingKind Fate, string Text);
 
 /// <summary>The import's report for the operator. Every item that is left out gets a line, and no line contains a secret.</summary>
 internal sealed class ImportReport
 {
     private const int MaxText = 1000;
-    private readonly List<Finding> _findings = [];
+    private readonly List<ImportFinding> _findings = [];
 
-    public IReadOnlyList<Finding> Findings => _findings;
+    public IReadOnlyList<ImportFinding> Findings => _findings;
 
-    public void TakenOver(Origin at, string text) => _findings.Add(new(at, Fate.TakenOver, text));
+    public void TakenOver(Origin at, string text) => _findings.Add(new(at, ImportFindingKind.TakenOver, text));
 
-    public void Changed(Origin at, string text) => _findings.Add(new(at, Fate.Changed, text));
+    public void Changed(Origin at, string text) => _findings.Add(new(at, ImportFindingKind.Changed, text));
 
-    public void LeftOut(Origin at, string text) => _findings.Add(new(at, Fate.LeftOut, text));
+    public void LeftOut(Origin at, string text) => _findings.Add(new(at, ImportFindingKind.LeftOut, text));
 
-    public void Unsafe(Origin at, string text) => _findings.Add(new(at, Fate.Unsafe, text));
+    public void Unsafe(Origin at, string text) => _findings.Add(new(at, ImportFindingKind.Unsafe, text));
 
     /// <summary>One line for each finding. The unsafe ones come last, next to the prompt.</summary>
     public IEnumerable<string> Lines() => _findings
@@ -44,13 +44,14 @@ internal sealed class ImportReport
         .Select(f => PlainText.Of($"{f.At.File}:{f.At.Line}: {WordOf(f.Fate)}: {PlainText.Short(f.Text, MaxText)}"));
 
     /// <summary>The number of findings of each kind.</summary>
-    public string Summary() => string.Join(", ", Enum.GetValues<Fate>().Select(f => $"{_findings.Count(x => x.Fate == f)} {WordOf(f)}"));
+    public string Summary() =>
+        string.Join(", ", Enum.GetValues<ImportFindingKind>().Select(f => $"{_findings.Count(x => x.Fate == f)} {WordOf(f)}"));
 
-    private static string WordOf(Fate fate) => fate switch
+    private static string WordOf(ImportFindingKind fate) => fate switch
     {
-        Fate.TakenOver => "imported",
-        Fate.Changed => "changed",
-        Fate.LeftOut => "left out",
+        ImportFindingKind.TakenOver => "imported",
+        ImportFindingKind.Changed => "changed",
+        ImportFindingKind.LeftOut => "left out",
         _ => "unsafe",
     };
 }

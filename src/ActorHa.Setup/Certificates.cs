@@ -98,7 +98,7 @@ public static class Certificates
     /// <summary>Whether a CA has signed a certificate, whatever the clock says.</summary>
     public static bool IsSignedBy(X509Certificate2 certificate, params IEnumerable<X509Certificate2> authorities)
     {
-        using var chain = new X509Chain { ChainPolicy = Configuration.AuthorityFile.Trust([.. authorities]) };
+        using var chain = new X509Chain { ChainPolicy = Configuration.CaCertificateFile.Trust([.. authorities]) };
         chain.ChainPolicy.DisableCertificateDownloads = true;
         chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
         return chain.Build(certificate);

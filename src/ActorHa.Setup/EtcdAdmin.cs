@@ -37,7 +37,7 @@ public sealed class EtcdAdmin : IDisposable
             {
                 ClientCertificates = [_own],
                 RemoteCertificateValidationCallback = Check,
-                CertificateChainPolicy = AuthorityFile.Trust(AuthorityFile.Read(Encoding.UTF8.GetBytes(authorities))),
+                CertificateChainPolicy = CaCertificateFile.Trust(CaCertificateFile.Read(Encoding.UTF8.GetBytes(authorities))),
             };
         }
 

@@ -41,7 +41,7 @@ public sealed record MemberSetup(
 }
 
 /// <summary>The files of a member in <c>/etc/actorha</c>, as <c>init</c> and <c>join</c> write them.</summary>
-public sealed class SetupFiles(Host host)
+public sealed class SetupFiles(LocalMachine host)
 {
     private const string Folder = "/etc/actorha";
     private const UnixFileMode Public = AtomicFile.Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
@@ -89,7 +89,7 @@ public sealed class SetupFiles(Host host)
     public KeyPair Authority => new(File.ReadAllText(AuthorityCertificate), File.ReadAllText(AuthorityKey));
 
     /// <summary>The CAs that this member accepts.</summary>
-    public X509Certificate2Collection Authorities => AuthorityFile.Read(File.ReadAllBytes(AuthorityCertificate));
+    public X509Certificate2Collection Authorities => CaCertificateFile.Read(File.ReadAllBytes(AuthorityCertificate));
 
     /// <summary>Whether only hosts have the CA's key.</summary>
     public bool IsHostsOnly => File.Exists(AuthorityCertificate) && Authorities.All(Certificates.IsHostsOnly);

@@ -53,7 +53,7 @@ public sealed class EditFollowerTests
 
     private static string Domain(int gibibytes) => $"<domain type='kvm'><memory unit='GiB'>{gibibytes}</memory></domain>";
 
-    private EditFollower Follower(VmEdit edit)
+    private LibvirtEditFollower Follower(VmEdit edit)
     {
         var state = ClusterState.Empty.Evolve([new ConfigurationApplied(1, "", Text, ClusterConfigReader.Parse(Text).Whole(), "test")], 1);
         var view = new View { Self = new("a"), Run = new("run"), Quorate = true };

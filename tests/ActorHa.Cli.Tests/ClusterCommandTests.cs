@@ -37,7 +37,7 @@ public sealed class ClusterCommandTests
         {
             await using var agent = await AgentAsync(status);
             var (code, _, error) = await Run.Plain(agent, "cluster", "stop", "--yes");
-            Assert.Equal(ExitCodes.NotWell, code);
+            Assert.Equal(ExitCodes.NeedsAttention, code);
             Assert.StartsWith("not stopped: mail on applejack", error, StringComparison.Ordinal);
         }
     }

@@ -92,7 +92,7 @@ internal sealed class Run
         ["TERM"] = "xterm",
     };
 
-    public Host Host { get; init; } = new("/nowhere", (program, _) => $"there is no {program}");
+    public LocalMachine Host { get; init; } = new("/nowhere", (program, _) => $"there is no {program}");
 
     public async Task<(int Code, string Out, string Error)> Of(IEnumerable<string> args, CancellationToken cancel = default)
     {

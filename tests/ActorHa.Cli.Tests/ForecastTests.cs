@@ -18,7 +18,7 @@ public sealed class ForecastTests
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /forecast"] = Sample;
         var (code, text, _) = await Run.Plain(agent, "forecast");
-        Assert.Equal(ExitCodes.NotWell, code);
+        Assert.Equal(ExitCodes.NeedsAttention, code);
         Assert.DoesNotContain('\u001b', text);
         Assert.Equal(
             [

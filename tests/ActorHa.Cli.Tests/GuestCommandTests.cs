@@ -204,7 +204,7 @@ public sealed class GuestCommandTests : IAsyncLifetime
         var terminal = new Terminal { Out = said, Error = said, In = new StringReader("y\n"), InputIsTerminal = isPerson };
         var client = new AgentClient(agent.Socket, TimeSpan.FromMinutes(1));
         agent.Answers["GET /status"] = Samples.Well with { Vms = [Samples.Well.Vms[2] with { Name = "wiki", Host = "applejack" }] };
-        await Guests.DomainOffer.MakeAsync(new(terminal with { Host = new(root.FullName, (_, _) => null) }, client, default), "applejack");
+        await Guests.JoinDomainOffer.MakeAsync(new(terminal with { Host = new(root.FullName, (_, _) => null) }, client, default), "applejack");
         root.Delete(recursive: true);
         Assert.Contains("unprotected domains: stopped, wiki", said.ToString());
         Assert.Contains("actorha vm add --all", said.ToString());

@@ -45,7 +45,7 @@ public sealed class ObserveTests
         var off = new MemberDto("rainbowdash", "host", "powered-off", 1, false, false, false, null, 1, null, 0, 0, 0);
         agent.Answers["GET /status"] = Observing with { GivingBack = ["rainbowdash"], Members = [off] };
         var (code, _, error) = await Run.Plain(agent, "unprotect", "--yes");
-        Assert.Equal(ExitCodes.NotWell, code);
+        Assert.Equal(ExitCodes.NeedsAttention, code);
         Assert.Contains("not finished on rainbowdash", error);
 
         agent.Answers["GET /status"] = Observing;

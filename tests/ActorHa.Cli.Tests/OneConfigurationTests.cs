@@ -43,7 +43,7 @@ public sealed class OneConfigurationTests : IAsyncLifetime
         agent.Answers["GET /config/origin"] = (Func<HttpContext, Task>)(context =>
         {
             var query = context.Request.Query;
-            var mark = new ConfigMark(long.Parse(query["number"]!, null), query["sha256"]!);
+            var mark = new ConfigVersionHeader(long.Parse(query["number"]!, null), query["sha256"]!);
             var origin = applied.FindLast(c => mark.IsInStepWith(c.Number, c.Sha256, c.Text, query["place"]!));
             context.Response.StatusCode = origin is null ? 404 : 200;
             return context.Response.WriteAsJsonAsync(origin);
@@ -111,7 +111,7 @@ public sealed class OneConfigurationTests : IAsyncLifetime
         var (code, text, _) = await EditAsync("sed -i 's/<vcpu>1/<vcpu>2/'");
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains("vms.web.definition: - <vcpu>1</vcpu>\n  vms.web.definition: + <vcpu>2</vcpu>\naccepted", text);
-        Assert.Equal(First.Replace("<vcpu>1", "<vcpu>2"), ConfigMark.Without(applied[^1].Text));
+        Assert.Equal(First.Replace("<vcpu>1", "<vcpu>2"), ConfigVersionHeader.Without(applied[^1].Text));
     }
 
     [NeedsFact("sed")]
@@ -159,7 +159,7 @@ public sealed class OneConfigurationTests : IAsyncLifetime
 
     private void Apply(string text)
     {
-        applied.Add(new(applied.Count + 1, ConfigMark.For(0, text).Sha256, text));
+        applied.Add(new(applied.Count + 1, ConfigVersionHeader.For(0, text).Sha256, text));
         agent.Answers["GET /config"] = applied[^1];
     }
 

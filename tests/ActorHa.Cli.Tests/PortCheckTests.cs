@@ -13,11 +13,11 @@ public sealed class PortCheckTests
         listener.Start();
         var at = (IPEndPoint)listener.LocalEndpoint;
         using var peer = new TcpClient("127.0.0.1", at.Port);
-        Assert.False(Machine.IsFree(at, SocketType.Stream));
+        Assert.False(SetupMachine.IsFree(at, SocketType.Stream));
 
         listener.AcceptSocket().Dispose();
         listener.Stop();
         // A process that another test is just starting holds a copy of the listener for a moment.
-        Assert.True(SpinWait.SpinUntil(() => Machine.IsFree(at, SocketType.Stream), TimeSpan.FromSeconds(30)));
+        Assert.True(SpinWait.SpinUntil(() => SetupMachine.IsFree(at, SocketType.Stream), TimeSpan.FromSeconds(30)));
     }
 }

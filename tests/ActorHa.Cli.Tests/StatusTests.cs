@@ -65,7 +65,7 @@ public sealed class StatusTests
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.InTrouble;
         var (code, text, _) = await Run.Plain(agent, "status");
-        Assert.Equal(ExitCodes.NotWell, code);
+        Assert.Equal(ExitCodes.NeedsAttention, code);
         AssertPage("""
             ppnrw, seen by rainbowdash (host): configuration 7, journal 1:4711
             NOT QUORATE: no write was accepted for 9 s
@@ -101,7 +101,7 @@ public sealed class StatusTests
         foreach (var member in status["members"]!.AsArray()) Assert.True(member!.AsObject().Remove("fenceRequest"));
         agent.Answers["GET /status"] = status;
         var (code, text, _) = await Run.Plain(agent, "status");
-        Assert.Equal(ExitCodes.NotWell, code);
+        Assert.Equal(ExitCodes.NeedsAttention, code);
         Assert.Matches("applejack +host +silent +2s +i3 +closed", text);
         Assert.DoesNotContain("fence request", text, StringComparison.Ordinal);
     }
@@ -121,24 +121,24 @@ public sealed class StatusTests
             Vms = [lost, Samples.Well.Vms[0] with { Reason = "" }],
         };
         var (code, text, _) = await Run.Plain(agent, "status");
-        Assert.Equal(ExitCodes.NotWell, code);
+        Assert.Equal(ExitCodes.NeedsAttention, code);
         Assert.Matches("mail +lost +applejack", text);
         Assert.Matches("applejack +host +powered-off +never +i3 +off", text);
         Assert.DoesNotContain("no failover;", text, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("no-tolerance", ExitCodes.NotWell)]
-    [InlineData("large-packets", ExitCodes.NotWell)]
-    [InlineData("etcd-silent", ExitCodes.NotWell)]
-    [InlineData("read-only", ExitCodes.NotWell)]
-    [InlineData("degraded", ExitCodes.NotWell)]
-    [InlineData("no-host-left", ExitCodes.NotWell)]
-    [InlineData("guest-stands-still", ExitCodes.NotWell)]
-    [InlineData("failover-would-fail", ExitCodes.NotWell)]
-    [InlineData("local-disk", ExitCodes.NotWell)]
-    [InlineData("vm-disks", ExitCodes.NotWell)]
-    [InlineData("vm-search", ExitCodes.NotWell)]
+    [InlineData("no-tolerance", ExitCodes.NeedsAttention)]
+    [InlineData("large-packets", ExitCodes.NeedsAttention)]
+    [InlineData("etcd-silent", ExitCodes.NeedsAttention)]
+    [InlineData("read-only", ExitCodes.NeedsAttention)]
+    [InlineData("degraded", ExitCodes.NeedsAttention)]
+    [InlineData("no-host-left", ExitCodes.NeedsAttention)]
+    [InlineData("guest-stands-still", ExitCodes.NeedsAttention)]
+    [InlineData("failover-would-fail", ExitCodes.NeedsAttention)]
+    [InlineData("local-disk", ExitCodes.NeedsAttention)]
+    [InlineData("vm-disks", ExitCodes.NeedsAttention)]
+    [InlineData("vm-search", ExitCodes.NeedsAttention)]
     [InlineData("slow-disk", ExitCodes.Ok)]
     [InlineData("certificate", ExitCodes.Ok)]
     public async Task An_alarm_exits_4_where_another_loss_could_not_be_recovered(string alarm, int code)
@@ -162,14 +162,14 @@ public sealed class StatusTests
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well with { Maintenance = new(true) };
-        Assert.Equal(ExitCodes.NotWell, (await Run.Plain(agent, "status")).Code);
+        Assert.Equal(ExitCodes.NeedsAttention, (await Run.Plain(agent, "status")).Code);
     }
 
     /// <summary>Nobody fences it, and every VM runs: but no host is left to take them.</summary>
     [Theory]
-    [InlineData("silent", ExitCodes.NotWell)]
-    [InlineData("powered-off", ExitCodes.NotWell)]
-    [InlineData("agent-silent", ExitCodes.NotWell)]
+    [InlineData("silent", ExitCodes.NeedsAttention)]
+    [InlineData("powered-off", ExitCodes.NeedsAttention)]
+    [InlineData("agent-silent", ExitCodes.NeedsAttention)]
     [InlineData("unknown", ExitCodes.Ok)]
     public async Task A_host_that_is_gone_exits_4_though_it_had_no_VM(string verdict, int code)
     {
@@ -185,10 +185,10 @@ public sealed class StatusTests
         await using var agent = await FakeAgent.StartAsync();
         // Quorate, and nothing is configured: nothing is protected either.
         agent.Answers["GET /status"] = Samples.Well with { ConfigNumber = 0, Members = [.. Samples.Well.Members.Where(m => m.Role != "host")], Vms = [] };
-        Assert.Equal(ExitCodes.NotWell, (await Run.Plain(agent, "status")).Code);
+        Assert.Equal(ExitCodes.NeedsAttention, (await Run.Plain(agent, "status")).Code);
         agent.Answers["GET /status"] = Samples.Well with { Members = [Samples.Well.Members[0], Samples.Well.Members[1] with { Protection = null }] };
         var (code, text, _) = await Run.Plain(agent, "status");
-        Assert.Equal(ExitCodes.NotWell, code);
+        Assert.Equal(ExitCodes.NeedsAttention, code);
         Assert.Contains("NOT PROTECTED: rainbowdash: fencing was never checked", text, StringComparison.Ordinal);
     }
 
@@ -198,7 +198,7 @@ public sealed class StatusTests
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.InTrouble;
         var (code, text, _) = await Run.Plain(agent, "status", "--json");
-        Assert.Equal(ExitCodes.NotWell, code);
+        Assert.Equal(ExitCodes.NeedsAttention, code);
         Assert.Equal(JsonSerializer.Serialize(Samples.InTrouble, ApiContract.Json), JsonSerializer.Serialize(JsonSerializer.Deserialize<StatusDto>(text, ApiContract.Json), ApiContract.Json));
         Assert.Contains("\"state\": \"starting\"", text, StringComparison.Ordinal);
     }
@@ -273,7 +273,7 @@ public sealed class StatusTests
             else await interrupt.CancelAsync(); // the third question: two pages are out
         });
         var (code, text, _) = await new Run().Of(["status", "--watch", "--socket", agent.Socket], interrupt.Token);
-        Assert.Equal(ExitCodes.NotWell, code);
+        Assert.Equal(ExitCodes.NeedsAttention, code);
         Assert.Equal(2, text.Split("NOT QUORATE").Length - 1);
     }
 

@@ -60,10 +60,10 @@ public sealed class CopiedLinesTests
     ];
 
     /// <summary>Every line with a default, with the place where a file may have it.</summary>
-    public static TheoryData<string> Defaults => [.. Lines(Reference.Root, "").Where(l => !IsLeftOpen(l))];
+    public static TheoryData<string> Defaults => [.. Lines(ReferenceConfig.Root, "").Where(l => !IsLeftOpen(l))];
 
     /// <summary>Every line that a file must fill in. A plug stands in a list, which no dotted key reaches.</summary>
-    public static TheoryData<string> ToBeFilledIn => [.. Lines(Reference.Root, "").Where(l => IsLeftOpen(l) && !IsOfPlug(l))];
+    public static TheoryData<string> ToBeFilledIn => [.. Lines(ReferenceConfig.Root, "").Where(l => IsLeftOpen(l) && !IsOfPlug(l))];
 
     [Fact]
     public void The_site_itself_is_valid_and_no_line_is_forgotten()
@@ -71,7 +71,7 @@ public sealed class CopiedLinesTests
         Assert.Equal((0, 0, 0), Count(Read("")));
         Assert.True(ReadMember("").Errors.Count == 0, string.Join("\n", ReadMember("").Errors));
         Assert.True(Defaults.Count > 80);
-        Assert.DoesNotContain(Lines(Reference.Root, ""), l => l.StartsWith("templates.", StringComparison.Ordinal) && !IsOfPlug(l));
+        Assert.DoesNotContain(Lines(ReferenceConfig.Root, ""), l => l.StartsWith("templates.", StringComparison.Ordinal) && !IsOfPlug(l));
     }
 
     [Theory]
@@ -139,7 +139,7 @@ public sealed class CopiedLinesTests
                 foreach (var line in Lines(inner, $"{path}{key}.")) yield return line;
                 continue;
             }
-            var written = Reference.Text.Split('\n')[field.KeyOrigin.Line - 1].Trim();
+            var written = ReferenceConfig.Text.Split('\n')[field.KeyOrigin.Line - 1].Trim();
             var entry = Entries.FirstOrDefault(e => path == $"{e.Template}.");
             // A probe sets one of several keys, so the default of that one goes to another probe.
             if (key == "guest-agent") entry.Entry = "cluster.vms.mail.health.probes.smtp";

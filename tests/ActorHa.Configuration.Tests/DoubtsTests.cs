@@ -123,7 +123,7 @@ public sealed class DoubtsTests
         var example = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "hocon", "two-hosts-and-a-witness.conf"));
         var changes = $"members.applejack.peers.rainbowdash.etcd = \"{peer}\"\nmembers.rainbowdash.etcd.endpoint = \"{own}\"";
         var document = HoconDocument.Parse($"{example}\n{changes}\n", "site.conf");
-        var doubts = new Doubts();
+        var doubts = new ConfigWarnings();
         Assert.Empty(SiteFileCheck.Of(document, ClusterConfigReader.Read(document).Config, doubts));
         string[] expected = warns ? ["members.applejack.peers.rainbowdash.etcd https://192.168.41.12:2379"] : [];
         Assert.Equal(expected, doubts.Warnings.Select(w => $"{w.Key} {w.Expected}"));
@@ -143,7 +143,7 @@ public sealed class DoubtsTests
         });
     }
 
-    private static Doubts Read(string rest)
+    private static ConfigWarnings Read(string rest)
     {
         var read = ClusterConfigReader.Parse(Head + rest, "c.conf");
         Assert.Empty(read.Errors);

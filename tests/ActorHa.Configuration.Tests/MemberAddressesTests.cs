@@ -16,7 +16,7 @@ public sealed class MemberAddressesTests
     [InlineData("198.51.100.2", null)] // etcd on a network of its own
     public void An_etcd_that_would_answer_for_another_member_is_a_warning(string address, string? whose)
     {
-        var doubts = new Doubts();
+        var doubts = new ConfigWarnings();
         Assert.Empty(SiteFileCheck.Of(Part("members.a", etcd: address), null, doubts));
         foreach (var (key, warnings) in new[] { ("members.a", doubts.Warnings), ("member", OfOwn(Part("member", etcd: address))) })
         {
@@ -43,7 +43,7 @@ public sealed class MemberAddressesTests
     public void A_site_on_one_machine_is_valid() =>
         Assert.Empty(OfOwn(Part("member", listen: "127.0.0.1", beats: "127.0.0.2", etcd: "127.0.0.2", witness: "127.0.0.3")));
 
-    private static IReadOnlyList<HoconError> OfOwn(HoconDocument document) => SiteFileCheck.DoubtsOfOwn(document, "");
+    private static IReadOnlyList<HoconError> OfOwn(HoconDocument document) => SiteFileCheck.WarningsOfOwn(document, "");
 
     private static HoconDocument Part(
         string key, string listen = "192.0.2.1", string beats = "192.0.2.2", string etcd = "192.0.2.2", string witness = "192.0.2.3") =>

@@ -27,7 +27,7 @@ public sealed class MemberSettingsReaderTests
     [Fact]
     public void The_copy_of_the_journal_is_a_file_unless_a_database_is_named()
     {
-        Assert.Equal(new CopySettings(null, null), ReadMember(Member).Whole().Copy);
+        Assert.Equal(new HistoryDatabaseSettings(null, null), ReadMember(Member).Whole().Copy);
         const string database = "copy.postgresql = \"Host=db;Database=x\"";
         const string password = "secrets.postgresql-password-file = \"ims.password\"";
         var copy = ReadMember($"{Member}member {{ {database}, {password} }}").Whole().Copy;

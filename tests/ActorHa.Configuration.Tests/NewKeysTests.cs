@@ -46,8 +46,8 @@ public sealed class NewKeysTests
         const string text = "cluster { choir {}, vms { mail { tone = calm }, lists { memory = 1M }, news.tone = calm }, hosts = [ tone ] }";
         var root = HoconDocument.Parse(text, "site.conf").Whole();
         SchemaAddition[] found = [new("cluster.choir", one), new("cluster.vms.mail.tone", two), new("cluster.vms.news.tone", two)];
-        Assert.Equal(found, NewKeys.In(root, later));
-        Assert.Empty(NewKeys.In(root, []));
+        Assert.Equal(found, NewConfigKeys.In(root, later));
+        Assert.Empty(NewConfigKeys.In(root, []));
     }
 
     /// <summary>The words that a key names when it is given nonsense; none where it takes more than words.</summary>

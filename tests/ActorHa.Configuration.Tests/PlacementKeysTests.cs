@@ -97,7 +97,7 @@ public sealed class PlacementKeysTests
                 Name, i => site.Vms[new("mail")] with { Hosts = [.. allowed[i]], ApartFrom = [.. apart[i].Select(Name)] });
             bool Fits(MemberName[] first) => first.Length == count || allowed[first.Length]
                 .Any(host => apart[first.Length].All(other => first[other] != host) && Fits([.. first, host]));
-            Assert.Equal(Fits([]), RuleConflicts.Find(vms, site.Hosts).Count == 0);
+            Assert.Equal(Fits([]), PlacementRuleConflicts.Find(vms, site.Hosts).Count == 0);
             if (!Fits([])) refused++;
         }
         Assert.InRange(refused, 50, 250);
@@ -113,7 +113,7 @@ public sealed class PlacementKeysTests
         var vms = Enumerable.Range(0, count).ToImmutableSortedDictionary(Name, i => i < count / 2
             ? mail with { With = [Name(0)], After = [Name(i + 1)] }
             : mail with { ApartFrom = [Name(i + 1)], After = [Name(i + 1)] });
-        Assert.Empty(RuleConflicts.Find(vms, site.Hosts));
+        Assert.Empty(PlacementRuleConflicts.Find(vms, site.Hosts));
         Assert.Equal(TimeSpan.FromMinutes(5) * (count - 1), VmRelations.Of(vms).LongestWait(Name(0)));
     }
 

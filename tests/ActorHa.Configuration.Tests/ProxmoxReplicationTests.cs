@@ -48,7 +48,7 @@ public sealed class ProxmoxReplicationTests
     [InlineData(Job + "\tremove_job full\n", "a", null)]
     [InlineData("local: 101-0\n\ttarget b\n", "b", null)]
     public void A_job_leads_away_from_the_node_that_has_its_guest(string text, string home, string? target) =>
-        Assert.Equal(target, ProxmoxJob.Read(text).Single().TargetFrom(home));
+        Assert.Equal(target, ProxmoxReplicationJob.Read(text).Single().TargetFrom(home));
 
     [Theory]
     [InlineData(States, "a", "send of @… failed")]
@@ -56,7 +56,7 @@ public sealed class ProxmoxReplicationTests
     [InlineData("", "a", null)]
     [InlineData("[", "a", "pve-replication-state.json is damaged")]
     public void A_failure_does_not_name_its_run(string states, string home, string? failure) =>
-        Assert.Equal(failure, ProxmoxJob.Read(Job).Single().FailureOn(home, states));
+        Assert.Equal(failure, ProxmoxReplicationJob.Read(Job).Single().FailureOn(home, states));
 
     [Theory]
     [InlineData("warning: cannot send 'tank/a': Broken pipe|cannot receive: out of space", "cannot receive: out of space")]
@@ -66,7 +66,7 @@ public sealed class ProxmoxReplicationTests
     {
         var log = string.Concat(lines.Split('|').Select(line => $"2027-01-14 12:00:04 101-0: {line}\n"));
         var states = """{"101":{"local/b":{"error":"command '/usr/bin/ssh -e none' failed: exit code 255"}}}""";
-        Assert.Equal(failure, ProxmoxJob.Read(Job).Single().FailureOn("a", states, () => log));
+        Assert.Equal(failure, ProxmoxReplicationJob.Read(Job).Single().FailureOn("a", states, () => log));
     }
 
     [Theory]
@@ -76,7 +76,7 @@ public sealed class ProxmoxReplicationTests
     public void A_job_knows_its_last_complete_run(string value, long? time)
     {
         var states = """{"101":{"local/b":{"last_sync":TIME}}}""".Replace("TIME", value, StringComparison.Ordinal);
-        Assert.Equal(time, ProxmoxJob.Read(Job).Single().LastRunOn("a", states)?.ToUnixTimeSeconds());
+        Assert.Equal(time, ProxmoxReplicationJob.Read(Job).Single().LastRunOn("a", states)?.ToUnixTimeSeconds());
     }
 
     [Theory]
@@ -85,7 +85,7 @@ public sealed class ProxmoxReplicationTests
     [InlineData("__replicate_101-0_999999999999999__", null)]
     [InlineData("old__replicate_101-0_1700000000__", null)]
     public void A_snapshot_is_named_by_the_start_of_its_run(string name, long? time) =>
-        Assert.Equal(time, ProxmoxJob.SnapshotOf("101", name)?.TakenAt.ToUnixTimeSeconds());
+        Assert.Equal(time, ProxmoxReplicationJob.SnapshotOf("101", name)?.TakenAt.ToUnixTimeSeconds());
 
     [Fact]
     public void Damaged_texts_are_read_without_an_exception()
@@ -96,9 +96,9 @@ public sealed class ProxmoxReplicationTests
             string Noise() => new(random.GetItems("0199*/.,:-_ \t\n\"\\{}[]u٣\ud800".AsSpan(), random.Next(4)));
             string Damaged(string text) => string.Concat(text.Select(c => random.Next(text.Length) < 2 ? Noise() : $"{c}"));
             Assert.InRange(ProxmoxSchedule.LongestGap(Damaged("mon..fri 7,9..18:0/15"))?.TotalMinutes ?? 1, 1, 7 * 1440);
-            Assert.All(ProxmoxJob.Read(Damaged(Job)), job => Assert.NotEqual("b", job.TargetFrom("b")));
-            ProxmoxJob.Read(Job)[0].FailureOn("a", Damaged(States));
-            ProxmoxJob.SnapshotOf("101", Damaged("__replicate_101-0_1700000000__"));
+            Assert.All(ProxmoxReplicationJob.Read(Damaged(Job)), job => Assert.NotEqual("b", job.TargetFrom("b")));
+            ProxmoxReplicationJob.Read(Job)[0].FailureOn("a", Damaged(States));
+            ProxmoxReplicationJob.SnapshotOf("101", Damaged("__replicate_101-0_1700000000__"));
         }
     }
 }

@@ -24,15 +24,15 @@ public sealed class ReferenceTests
     [Fact]
     public void Every_key_that_is_asked_for_stands_in_the_reference_and_vice_versa()
     {
-        var inReference = Leaves(Reference.Root, "").Select(l => l.Path).ToHashSet();
+        var inReference = Leaves(ReferenceConfig.Root, "").Select(l => l.Path).ToHashSet();
         Assert.Equal(inReference.Order(), AskedLeaves().Order());
     }
 
     [Fact]
     public void Every_key_is_explained_by_lines_above_it()
     {
-        var lines = Reference.Text.Split('\n');
-        Assert.All(Leaves(Reference.Root, ""), leaf => Assert.StartsWith("#", lines[leaf.Line - 2].TrimStart(), StringComparison.Ordinal));
+        var lines = ReferenceConfig.Text.Split('\n');
+        Assert.All(Leaves(ReferenceConfig.Root, ""), leaf => Assert.StartsWith("#", lines[leaf.Line - 2].TrimStart(), StringComparison.Ordinal));
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class ReferenceTests
               etcd { endpoint = "http://192.0.2.1:2379", ca-file = a, certificate-file = b, key-file = c }
               secrets { <device>-password-file = x } }
             """;
-        var text = full.Replace("<device>-password-file = x", string.Join(", ", Reference.Template("secrets").Fields.Keys.Select(k => $"\"{k}\" = x")), StringComparison.Ordinal);
+        var text = full.Replace("<device>-password-file = x", string.Join(", ", ReferenceConfig.Template("secrets").Fields.Keys.Select(k => $"\"{k}\" = x")), StringComparison.Ordinal);
         var document = HoconDocument.Parse(text, "t.conf");
         var asked = ClusterConfigReader.AskedKeys(document).Concat(MemberSettingsReader.AskedKeys(document)).Distinct().ToList();
         return asked.Where(a => !asked.Exists(o => o.StartsWith(a + ".", StringComparison.Ordinal)) && a is not ("members" or "member" or "cluster"))

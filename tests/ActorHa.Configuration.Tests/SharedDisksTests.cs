@@ -171,7 +171,7 @@ public sealed class SharedDisksTests
         else Assert.StartsWith($"{twice}, which is lists's ", Assert.Single(doubts.Faults).Found, StringComparison.Ordinal);
     }
 
-    private static Doubts DoubtsOf(string vms)
+    private static ConfigWarnings DoubtsOf(string vms)
     {
         var read = ClusterConfigReader.Parse($$"""
             cluster { name = c, witnesses = [ w ], hosts { a { memory = 1G, fencing = [] }, b { memory = 1G, fencing = [] } }

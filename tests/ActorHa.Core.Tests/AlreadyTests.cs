@@ -15,8 +15,8 @@ public sealed class AlreadyTests
             new PowerHost(B, true, false, "operator"),
         })
         {
-            var bench = MindBench.AtRest();
-            bench.Hear(new PeerSaid(B, Hears(Verdict.Alive, bench.Now))).Hear(new CommandReceived(1, done));
+            var bench = EngineBench.AtRest();
+            bench.Hear(new PeerVerdictReported(B, Hears(Verdict.Alive, bench.Now))).Hear(new CommandReceived(1, done));
             var answer = Assert.Single(bench.Effects.OfType<AnswerCommand>());
             Assert.True(answer is { Accepted: true, Index: 0 }, $"{done}: {answer}");
         }
@@ -26,7 +26,7 @@ public sealed class AlreadyTests
     public void An_impossible_command_is_refused_as_always()
     {
         var standby = new CommandReceived(1, new SetStandby(W, false, "operator"));
-        var answer = Assert.Single(MindBench.AtRest().Hear(standby).Effects.OfType<AnswerCommand>());
+        var answer = Assert.Single(EngineBench.AtRest().Hear(standby).Effects.OfType<AnswerCommand>());
         Assert.False(answer.Accepted);
     }
 

@@ -177,7 +177,7 @@ public sealed class CommandTests
     [Fact]
     public void A_host_that_joined_a_moment_ago_is_not_confirmed_off()
     {
-        static Case Joined(double ago) => Closed().Sees(v => v with { Started = v.Now - Sec(1000), Peers = v.Peers.SetItem(A, Hears(Verdict.Silent, null, ever: false) with { LifeLearned = v.Now - Sec(ago) }) });
+        static Case Joined(double ago) => Closed().Sees(v => v with { Started = v.Now - Sec(1000), Peers = v.Peers.SetItem(A, Hears(Verdict.Silent, null, ever: false) with { BootLearnedAt = v.Now - Sec(ago) }) });
         Joined(59).Commands(new ConfirmFence(A, "applejack", Op)).ThenNothing("applejack joined 59 s ago: refused within 60 s of a sign of life");
         Joined(61).Commands(new ConfirmFence(A, "applejack", Op)).ThenRecords<HostFenced>();
     }

@@ -35,8 +35,8 @@ public sealed class FoundBySimulationTests
     [Fact]
     public void A_verdict_about_the_previous_boot_is_void_once_the_join_is_read()
     {
-        var bench = MindBench.Loaded(W, Joins(A));
-        PeerSaid Of(int life) => new(A, Hears(Verdict.PoweredOff, bench.Now) with { Life = BootKeys.Of(BootOf(A, life)) });
+        var bench = EngineBench.Loaded(W, Joins(A));
+        PeerVerdictReported Of(int life) => new(A, Hears(Verdict.PoweredOff, bench.Now) with { Boot = BootKeys.Of(BootOf(A, life)) });
         Assert.Equal(Verdict.PoweredOff, bench.Hear(Of(1)).Mind.View.Peer(A).Verdict);
         bench.Conflicts();
         bench.Journal.Add(A, Joins(A, 2));
@@ -50,9 +50,9 @@ public sealed class FoundBySimulationTests
     public void A_failure_detector_names_the_boot_of_its_verdict()
     {
         var host = new PeerFailureDetector(A, isHost: true, new Timers(), At(100));
-        Assert.Equal(7UL, host.Receive(new LifeKnown(7, new Timers()), At(100)).News?.Life);
-        Assert.Equal(8UL, host.Receive(new LifeKnown(8, new Timers()), At(101)).News?.Life);
-        Assert.Null(new WatchBench(isHost: false).Beat(boot: 7).View.Life);
+        Assert.Equal(7UL, host.Receive(new BootKnown(7, new Timers()), At(100)).News?.Boot);
+        Assert.Equal(8UL, host.Receive(new BootKnown(8, new Timers()), At(101)).News?.Boot);
+        Assert.Null(new WatchBench(isHost: false).Beat(boot: 7).View.Boot);
     }
 
     /// <summary>A host loses its power between its join and its admission. It owns nothing, but a stray there blocks a VM.</summary>
@@ -109,7 +109,7 @@ public sealed class FoundBySimulationTests
     public void A_target_that_is_alive_long_after_answered_commands_gets_no_further_one()
     {
         var timers = new Timers();
-        var walk = new WalkBench().Hear(new FenceOrdered(WalkBench.Order(standDown: true))).Answered().Later(timers.DevicePatience.TotalSeconds + 1);
+        var walk = new ExecutorBench().Hear(new FenceOrdered(ExecutorBench.Order(standDown: true))).Answered().Later(timers.DevicePatience.TotalSeconds + 1);
         walk.Sees(Verdict.Alive, walk.Now);
         for (var i = 0; i < 20 && walk.Said.Count == 0; i++)
         {

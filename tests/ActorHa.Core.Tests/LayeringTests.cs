@@ -29,7 +29,7 @@ public sealed class LayeringTests
 
     [Theory]
     [InlineData(nameof(Eligibility))]
-    [InlineData(nameof(Copies))]
+    [InlineData(nameof(VmProcesses))]
     public void An_input_that_only_answers_the_rules_runs_none_of_them(string type) => Assert.DoesNotContain(Reached(type), Decides);
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class PlainTextTests
     public void Whatever_a_program_writes_its_vm_fails_and_the_others_go_on()
     {
         var endless = string.Concat(Enumerable.Repeat("E\u001b", 600_000));
-        var bench = MindBench
+        var bench = EngineBench
             .Loaded(B, Joins(B), Admits(B), new VmAssigned(Mail, B, I(1), E(1)), new VmAssigned(Lists, B, I(1), E(2)))
             .Commits();
         var all = new List<Event>();
@@ -55,7 +55,7 @@ public sealed class PlainTextTests
             while (bench.Sent is { } sent)
             {
                 Assert.InRange(sent.Bytes.Length, 1, 4000);
-                all.AddRange(MindBench.Entry(sent).Events);
+                all.AddRange(EngineBench.Entry(sent).Events);
                 bench.Commits(sent);
             }
         }
@@ -65,11 +65,11 @@ public sealed class PlainTextTests
     public void All_external_text_is_sanitised()
     {
         const string raw = "a\u001bb";
-        var bench = MindBench.AtRest();
-        bench.Hear(new WellSaid(true, raw)).Hear(new WatchdogSaid(new WatchdogReport(WatchdogCondition.Live, Sec(1), raw)));
-        bench.Hear(new ProtectionSaid(A, new Protection(false, false, "", raw, bench.Now)));
-        bench.Hear(new PeerSaid(A, Hears(Verdict.Alive, bench.Now) with { Evidence = raw }));
-        bench.Hear(new FencerSaid(A, new FencerReport(1, 0, FencerOutcome.Proven, 1, true, new Proof("device", [raw]), raw)));
+        var bench = EngineBench.AtRest();
+        bench.Hear(new HostHealthReported(true, raw)).Hear(new WatchdogReported(new WatchdogReport(WatchdogCondition.Live, Sec(1), raw)));
+        bench.Hear(new ProtectionReported(A, new Protection(false, false, "", raw, bench.Now)));
+        bench.Hear(new PeerVerdictReported(A, Hears(Verdict.Alive, bench.Now) with { Evidence = raw }));
+        bench.Hear(new FenceProgressReported(A, new FencerReport(1, 0, FencerOutcome.Proven, 1, true, new Proof("device", [raw]), raw)));
         var view = bench.Mind.View;
         string[] heard =
         [
@@ -82,7 +82,7 @@ public sealed class PlainTextTests
         ];
         Assert.All(heard, text => Assert.Equal("a b", text));
         bench.Hear(new CommandReceived(1, new WantVm(Mail, false, raw)));
-        Assert.Equal("a b wants mail stopped", MindBench.Entry(bench.Sent!).Because);
+        Assert.Equal("a b wants mail stopped", EngineBench.Entry(bench.Sent!).Because);
     }
 
     /// <summary>What a host says of itself when it joins nobody cuts: it is read on the machine.</summary>

@@ -12,9 +12,9 @@ public sealed class WhatActorsAreToldTests
     {
         var c = TheSite();
         var timers = c.State.Config.Timers;
-        Assert.Equal(new LifeKnown(BootKeys.Of(BootOf(A)), timers, null, IsHost: true), LifeKnown.Of(c.State, A));
-        Assert.Equal(new LifeKnown(0, timers, null, IsHost: false), LifeKnown.Of(c.State, W));
-        Assert.Equal(E(5), LifeKnown.Of(c.And(Asks(A, B)).State, A).Request);
+        Assert.Equal(new BootKnown(BootKeys.Of(BootOf(A)), timers, null, IsHost: true), BootKnown.Of(c.State, A));
+        Assert.Equal(new BootKnown(0, timers, null, IsHost: false), BootKnown.Of(c.State, W));
+        Assert.Equal(E(5), BootKnown.Of(c.And(Asks(A, B)).State, A).Request);
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class WhatActorsAreToldTests
     [Fact]
     public void A_heartbeats_echo_counts_for_this_boot_only()
     {
-        var beat = new Beat { Boot = WireIds.Of(BootOf(A)), Sequence = 9, MindAgeMs = 30, ConfigNumber = 2, JournalPosition = 77 };
+        var beat = new Beat { Boot = WireIds.Of(BootOf(A)), Sequence = 9, DecisionLoopAgeMs = 30, ConfigNumber = 2, JournalPosition = 77 };
         beat.TryAddSighting(new Sighting(WireName.Of(B), 5, I(1), 3, 20));
         var heard = BeatHeard.Of(beat, At(10), WireName.Of(B), boot: 5);
         Assert.Equal(new BeatHeard(BootKeys.Of(BootOf(A)), 9, Sec(0.03), false, 2, At(10), At(9.98), 77), heard);

@@ -66,22 +66,22 @@ public sealed class AccessTests
         await using var server = await TestServer.StartAsync(isSecure: true);
         using HttpClient guesser = server.Client(), person = server.Client();
         await SignInAsync(person, TestServer.Password);
-        for (var i = 0; i < AttemptLimiter.MostOfOne; i++)
+        for (var i = 0; i < SignInLimiter.MaxPerAddress; i++)
             Assert.Equal(HttpStatusCode.Unauthorized, await SignInAsync(guesser, $"guess {i}"));
         Assert.Equal(HttpStatusCode.TooManyRequests, await SignInAsync(guesser, TestServer.Password));
         Assert.Equal(HttpStatusCode.TooManyRequests, await ScrapeAsync(guesser, TestServer.Password));
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(person));
-        server.Advance(AttemptLimiter.Window);
+        server.Advance(SignInLimiter.Window);
         Assert.Equal(HttpStatusCode.OK, await SignInAsync(guesser, TestServer.Password));
     }
 
     [Fact]
     public void Guesses_from_many_addresses_are_limited_together_and_do_not_lock_a_known_address_out()
     {
-        var (limiter, prometheus) = (new AttemptLimiter(TimeProvider.System), IPAddress.Parse("192.0.2.200"));
+        var (limiter, prometheus) = (new SignInLimiter(TimeProvider.System), IPAddress.Parse("192.0.2.200"));
         Assert.True(limiter.TryBegin(prometheus));
         limiter.WasRight(prometheus);
-        Assert.Equal(AttemptLimiter.MostOfAll, Enumerable.Range(1, 100).Count(i => limiter.TryBegin(IPAddress.Parse($"192.0.2.{i}"))));
+        Assert.Equal(SignInLimiter.MaxTotal, Enumerable.Range(1, 100).Count(i => limiter.TryBegin(IPAddress.Parse($"192.0.2.{i}"))));
         Assert.True(limiter.TryBegin(prometheus));
     }
 
@@ -90,7 +90,7 @@ public sealed class AccessTests
     {
         await using var server = await TestServer.StartAsync(isSecure: true);
         using var client = server.Client();
-        for (var i = 0; i < 2 * AttemptLimiter.MostOfOne; i++)
+        for (var i = 0; i < 2 * SignInLimiter.MaxPerAddress; i++)
             Assert.Equal(HttpStatusCode.OK, await ScrapeAsync(client, TestServer.Password));
         Assert.Equal(HttpStatusCode.Unauthorized, await ScrapeAsync(client, "wrong"));
     }

@@ -43,7 +43,7 @@ public sealed class PageTests
     public void An_ignored_guest_is_no_finding()
     {
         var picture = WithFirstHost(Pictures.Healthy(), host => host with { Unmanaged = [Web with { Ignored = true }] });
-        Assert.Equal(("Yes", "All protected VMs would be back in 0.6 s."), (Answer.Of(picture).Word, Answer.Of(picture).Sentence));
+        Assert.Equal(("Yes", "All protected VMs would be back in 0.6 s."), (OverviewHeadline.Of(picture).Word, OverviewHeadline.Of(picture).Sentence));
         Assert.Contains("actorha_host_unprotected_guests{host=\"pve1\"} 0", Encoding.UTF8.GetString(ClusterMetrics.Export(picture)));
     }
 
@@ -77,6 +77,6 @@ public sealed class PageTests
             HistoryGroup.Of(entries, failovers).Select(group => $"{group.Title}: {string.Join(' ', group.Entries.Select(e => e.Index))}"));
     }
 
-    private static ClusterPicture WithFirstHost(ClusterPicture picture, Func<MemberDto, MemberDto> change) =>
+    private static DashboardSnapshot WithFirstHost(DashboardSnapshot picture, Func<MemberDto, MemberDto> change) =>
         picture with { Status = picture.Status with { Members = [change(picture.Status.Members[0]), .. picture.Status.Members.Skip(1)] } };
 }

@@ -12,7 +12,7 @@ internal static class Pictures
     /// <summary>Two hosts that share the VMs, and a witness. All is well, and there was one failover.</summary>
     /// <param name="vms">How many VMs.</param>
     /// <param name="text">Appended to every name and message.</param>
-    public static ClusterPicture Healthy(int vms = 4, string text = "")
+    public static DashboardSnapshot Healthy(int vms = 4, string text = "")
     {
         string[] hosts = [$"pve1{text}", $"pve2{text}"];
         var all = Enumerable.Range(0, vms)
@@ -38,7 +38,7 @@ internal static class Pictures
     }
 
     /// <summary>The same with an alarm, a refusal, and a VM that has no host.</summary>
-    public static ClusterPicture Troubled(int vms = 4, string text = "")
+    public static DashboardSnapshot Troubled(int vms = 4, string text = "")
     {
         var picture = Healthy(vms, text);
         var waiting = new VmDto($"tickets{text}", 1, true, VmState.Waiting, null, 0, Then, $"waits for memory{text}", 4096, true);

@@ -9,10 +9,10 @@ namespace ActorHa.Dashboard.Tests;
 /// <summary>What the server answers, and what that costs the agent.</summary>
 public sealed class ServerTests
 {
-    private static TheoryData<string, ClusterPicture, string> Answers()
+    private static TheoryData<string, DashboardSnapshot, string> Answers()
     {
         var well = Pictures.Healthy();
-        ClusterPicture First(Func<HostForecastDto, HostForecastDto> change) =>
+        DashboardSnapshot First(Func<HostForecastDto, HostForecastDto> change) =>
             well with { Forecast = well.Forecast with { Hosts = [change(well.Forecast.Hosts[0]), well.Forecast.Hosts[1]] } };
         return new()
         {
@@ -28,7 +28,7 @@ public sealed class ServerTests
 
     [Fact]
     public void The_first_glance_says_whether_everything_would_come_back() =>
-        Assert.All(Answers(), row => Assert.Equal((row[0], row[2]), (row[0], Answer.Of((ClusterPicture)row[1]).Word)));
+        Assert.All(Answers(), row => Assert.Equal((row[0], row[2]), (row[0], OverviewHeadline.Of((DashboardSnapshot)row[1]).Word)));
 
     [Fact]
     public async Task A_timeline_ends_when_the_guest_answers_for_each_VM_whose_answer_is_known()
@@ -80,9 +80,9 @@ public sealed class ServerTests
     public async Task A_full_worker_refuses_more()
     {
         using var release = new ManualResetEventSlim();
-        using var worker = new Worker("test", maxWaiting: 2);
+        using var worker = new ThrottledWorker("test", maxWaiting: 2);
         var jobs = Enumerable.Range(0, 4).Select(_ => worker.RunAsync(() => release.Wait(TimeSpan.FromMinutes(1)))).ToList();
-        Assert.Contains(jobs, job => job.Exception?.InnerException is BusyException);
+        Assert.Contains(jobs, job => job.Exception?.InnerException is DashboardBusyException);
         release.Set();
         Assert.True(await jobs[0]);
     }
@@ -106,7 +106,7 @@ public sealed class ServerTests
     {
         await using var server = await TestServer.StartAsync();
         using var client = server.Client();
-        var runbooks = Enum.GetValues<AlarmKind>().Select(kind => Wording.RunbookOf(kind.Name())).Append("/alarms/").ToList();
+        var runbooks = Enum.GetValues<AlarmKind>().Select(kind => PageText.RunbookOf(kind.Name())).Append("/alarms/").ToList();
         HashSet<string> links = [];
         foreach (var path in runbooks)
         {

@@ -20,7 +20,7 @@ internal sealed class TestServer : TimeProvider, IDashboardSource, IAsyncDisposa
     private DashboardServer? _server;
     private long _ahead;
 
-    public ClusterPicture Shown { get; set; } = Pictures.Healthy();
+    public DashboardSnapshot Shown { get; set; } = Pictures.Healthy();
 
     public HistoryDto History { get; set; } = Pictures.History();
 
@@ -96,7 +96,7 @@ internal sealed class TestServer : TimeProvider, IDashboardSource, IAsyncDisposa
 
     public override long GetTimestamp() => base.GetTimestamp() + (long)(_ahead * ((double)TimestampFrequency / TimeSpan.TicksPerSecond));
 
-    public ClusterPicture Picture()
+    public DashboardSnapshot Picture()
     {
         OnPicture();
         return Shown;

@@ -19,7 +19,7 @@ public static class CopiedWitness
     {
         var (settings, read) = (MemberSettingsReader.Load(memberFile).Whole(), ClusterConfigReader.Load(configuration));
         var (tls, (host, peer)) = (settings.Etcd.Tls!, settings.Peers.First());
-        await using var etcd = new EtcdMembers(
+        await using var etcd = new EtcdConnections(
             new EtcdOptions { Members = [new(host, peer.Etcd!)], Tls = new(tls.CaFile, tls.CertificateFile, tls.KeyFile) });
         var journal = new EtcdJournalStore(etcd, settings.Cluster);
         while (!await AppendAsync(journal, host, read)) await Task.Delay(100);
@@ -39,7 +39,7 @@ public static class CopiedWitness
         var orders = actors.ActorSelection($"akka.ssl.tcp://site-{register!.Line}@{peer.Heartbeat}/user/orders");
         await ConnectAsync(orders);
         var json = JsonSerializer.Serialize(new ApplyConfigCommand(read.Text, 2, "thief"), ApiContract.Json);
-        var turn = await orders.Ask<Turn>(new TicketRequested(), Timeout);
+        var turn = await orders.Ask<ForwardingTicket>(new ForwardingTicketRequested(), Timeout);
         Console.WriteLine(await orders.Ask<CommandDecided>(new CommandForwarded(turn.Ticket, ApiContract.ConfigApply, json), Timeout));
         return 0;
     }
@@ -49,7 +49,7 @@ public static class CopiedWitness
     {
         try
         {
-            await orders.Ask<Turn>(new TicketRequested(), Timeout);
+            await orders.Ask<ForwardingTicket>(new ForwardingTicketRequested(), Timeout);
         }
         catch (AskTimeoutException) when (attempts > 1)
         {

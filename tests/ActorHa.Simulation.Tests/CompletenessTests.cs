@@ -39,7 +39,7 @@ public sealed class CompletenessTests
         {
             missing.Remove(message.GetType());
             if (message is CommandReceived commanded) missing.Remove(commanded.Command.GetType());
-            if (message is VmLooked { Activity.Task: { } task }) missing.Remove(task.Kind);
+            if (message is VmScanned { Activity.Task: { } task }) missing.Remove(task.Kind);
             if (message is VmMigrated step) missing.ExceptWith([step.Step, step.Answer.Outcome]);
         }
     }

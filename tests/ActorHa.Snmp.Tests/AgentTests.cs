@@ -22,13 +22,13 @@ public sealed class AgentTests
     {
         user ??= Reader;
         var scoped = new ScopedPdu(Engine.Octets.ToArray(), "", pdu);
-        var asked = Sealing.Seal(user, new EngineMoment(Engine, boots, seconds), level ?? user.Level, reportable, 5, maxSize, scoped);
+        var asked = UsmMessageProtection.Seal(user, new EngineMoment(Engine, boots, seconds), level ?? user.Level, reportable, 5, maxSize, scoped);
         if (agent.Answer(asked) is not { } datagram) return null;
         var message = Recorded.Decode(datagram);
         Assert.Equal(5, message.MessageId);
         Assert.True(datagram.Length <= maxSize);
-        if (message.Has(MessageFlags.Auth)) Assert.True(Sealing.IsGenuine(datagram, message, user.KeysFor(Engine)));
-        Assert.True(Sealing.TryOpen(message, user.KeysFor(Engine), out var answer, out _));
+        if (message.Has(MessageFlags.Auth)) Assert.True(UsmMessageProtection.IsGenuine(datagram, message, user.KeysFor(Engine)));
+        Assert.True(UsmMessageProtection.TryOpen(message, user.KeysFor(Engine), out var answer, out _));
         return answer.Pdu;
     }
 
@@ -68,7 +68,7 @@ public sealed class AgentTests
     {
         var last = new AgentSession(Engine, int.MaxValue, [new(Reader, false)], tree, time);
         var scoped = new ScopedPdu(Engine.Octets.ToArray(), "", Get());
-        var asked = Sealing.Seal(Reader, new EngineMoment(Engine, int.MaxValue, 0), Reader.Level, true, 5, 65507, scoped);
+        var asked = UsmMessageProtection.Seal(Reader, new EngineMoment(Engine, int.MaxValue, 0), Reader.Level, true, 5, 65507, scoped);
         Assert.Equal(UsmReport.NotInTimeWindow, Report(Recorded.Decode(last.Answer(asked)!).Scoped!.Pdu));
     }
 
@@ -112,7 +112,7 @@ public sealed class AgentTests
     public void The_same_SET_sent_twice_is_done_twice_because_SNMP_knows_no_duplicates()
     {
         var scoped = new ScopedPdu(Engine.Octets.ToArray(), "", Set(new SnmpValue.Integer(1)));
-        var datagram = Sealing.Seal(Writer, new EngineMoment(Engine, 7, 0), Writer.Level, true, 5, 65507, scoped);
+        var datagram = UsmMessageProtection.Seal(Writer, new EngineMoment(Engine, 7, 0), Writer.Level, true, 5, 65507, scoped);
         agent.Answer(datagram);
         agent.Answer(datagram);
         Assert.Equal([1, 1], tree.Sets);

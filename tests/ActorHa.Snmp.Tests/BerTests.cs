@@ -116,7 +116,7 @@ public sealed class BerTests
             read(ref reader);
             return accepted;
         }
-        catch (Exception e) when (e is MalformedException or AsnContentException)
+        catch (Exception e) when (e is MalformedSnmpException or AsnContentException)
         {
             return !accepted;
         }

@@ -16,16 +16,16 @@ public sealed class CommunitySessionTests
         ],
         new PduResponder(tree));
 
-    private SnmpAnswer.Response Ask(SnmpVersion version, string community, Question question)
+    private SnmpAnswer.Response Ask(SnmpVersion version, string community, PendingSnmpRequest question)
     {
         var manager = new CommunitySession(new Community(version, community));
         var heard = manager.Hear(question, agent.Answer(manager.Build(question))!);
-        return Assert.IsType<SnmpAnswer.Response>(Assert.IsType<Heard.Answer>(heard).What);
+        return Assert.IsType<SnmpAnswer.Response>(Assert.IsType<DatagramOutcome.Answer>(heard).What);
     }
 
-    private static Question Get(Oid? name = null) => new(PduType.Get, [VarBind.Asking(name ?? OneNumber.Name)], null);
+    private static PendingSnmpRequest Get(Oid? name = null) => new(PduType.Get, [VarBind.Asking(name ?? OneNumber.Name)], null);
 
-    private static Question Set(SnmpValue value) => new(PduType.Set, [new(OneNumber.Name, value)], null);
+    private static PendingSnmpRequest Set(SnmpValue value) => new(PduType.Set, [new(OneNumber.Name, value)], null);
 
     [Theory]
     [InlineData(SnmpVersion.V1)]
@@ -41,7 +41,7 @@ public sealed class CommunitySessionTests
     {
         Assert.Equal(SnmpError.NoSuchName, Ask(SnmpVersion.V1, "looking", Get(Oid.Parse("1.3.6.1"))).Error);
         Assert.IsType<SnmpValue.NoSuchObject>(Ask(SnmpVersion.V2c, "looking", Get(Oid.Parse("1.3.6.1"))).Binds[0].Value);
-        var end = new Question(PduType.GetNext, [VarBind.Asking(Oid.Parse("2.1"))], null);
+        var end = new PendingSnmpRequest(PduType.GetNext, [VarBind.Asking(Oid.Parse("2.1"))], null);
         Assert.Equal((SnmpError.NoSuchName, 1), (Ask(SnmpVersion.V1, "looking", end).Error, Ask(SnmpVersion.V1, "looking", end).ErrorIndex));
         Assert.Equal(SnmpError.NoSuchName, Ask(SnmpVersion.V1, "looking", Set(new SnmpValue.Integer(1))).Error);
         Assert.Equal(SnmpError.BadValue, Ask(SnmpVersion.V1, "writing", Set(SnmpValue.Octets.Of("x"))).Error);
@@ -65,10 +65,10 @@ public sealed class CommunitySessionTests
         var (older, newer) = (Get(), Get());
         var late = agent.Answer(manager.Build(older))!;
         manager.Build(newer);
-        Assert.Equal(DropReason.NotAsked, Assert.IsType<Heard.Dropped>(manager.Hear(newer, late)).Reason);
+        Assert.Equal(DropReason.NotAsked, Assert.IsType<DatagramOutcome.Dropped>(manager.Hear(newer, late)).Reason);
         foreach (var other in new[] { new Community(SnmpVersion.V2c, "writing"), new Community(SnmpVersion.V1, "looking") })
-            Assert.Equal(DropReason.WrongSource, Assert.IsType<Heard.Dropped>(new CommunitySession(other).Hear(older, late)).Reason);
-        Assert.IsType<Heard.Answer>(manager.Hear(older, late));
+            Assert.Equal(DropReason.WrongSource, Assert.IsType<DatagramOutcome.Dropped>(new CommunitySession(other).Hear(older, late)).Reason);
+        Assert.IsType<DatagramOutcome.Answer>(manager.Hear(older, late));
     }
 
     [Fact]

@@ -15,28 +15,28 @@ public sealed class DistrustTests
 
     private readonly ShiftedTime time = new();
 
-    private static Question Get() => new(PduType.Get, [VarBind.Asking(OneNumber.Name)], null);
+    private static PendingSnmpRequest Get() => new(PduType.Get, [VarBind.Asking(OneNumber.Name)], null);
 
-    private static Question Set(EngineMoment at) => new(PduType.Set, [new VarBind(OneNumber.Name, new SnmpValue.Integer(3))], at);
+    private static PendingSnmpRequest Set(EngineMoment at) => new(PduType.Set, [new VarBind(OneNumber.Name, new SnmpValue.Integer(3))], at);
 
     private UsmSession Knowing(UsmUser user)
     {
         var (session, question) = (new UsmSession(user, time), Get());
         var agent = new AgentSession(Engine, 7, [new AgentUser(user, true)], new OneNumber(), time);
         for (var i = 0; i < 5; i++)
-            if (session.Hear(question, agent.Answer(session.Build(question))!) is Heard.Answer) return session;
+            if (session.Hear(question, agent.Answer(session.Build(question))!) is DatagramOutcome.Answer) return session;
         throw new InvalidOperationException("no answer");
     }
 
     /// <summary>What fits the last try of a question in every respect, but for who says it, and when.</summary>
-    private static byte[] Answer(UsmSession session, Question question, UsmUser by, EngineMoment at, PduType type = PduType.Response, params VarBind[] binds)
+    private static byte[] Answer(UsmSession session, PendingSnmpRequest question, UsmUser by, EngineMoment at, PduType type = PduType.Response, params VarBind[] binds)
     {
         var pdu = new Pdu(type, question.RequestId, 0, 0, binds.Length > 0 ? binds : question.Binds);
         var level = type == PduType.Report ? 0 : by.Level;
-        return Sealing.Seal(by, at, level, false, Recorded.Decode(session.Build(question)).MessageId, V3Message.LargestSize, new ScopedPdu([], "", pdu));
+        return UsmMessageProtection.Seal(by, at, level, false, Recorded.Decode(session.Build(question)).MessageId, V3Message.LargestSize, new ScopedPdu([], "", pdu));
     }
 
-    private static DropReason Dropped(Heard heard) => Assert.IsType<Heard.Dropped>(heard).Reason;
+    private static DropReason Dropped(DatagramOutcome heard) => Assert.IsType<DatagramOutcome.Dropped>(heard).Reason;
 
     [Fact]
     public void A_signed_answer_to_the_question_for_the_engines_name_is_none()
@@ -56,7 +56,7 @@ public sealed class DistrustTests
             var stranger = new UsmUser("ernie", user.Auth, "maplesyrup");
             Assert.Equal(DropReason.WrongSource, Dropped(session.Hear(question, Answer(session, question, user, now with { Engine = Other }))));
             Assert.Equal(DropReason.WrongSource, Dropped(session.Hear(question, Answer(session, question, stranger, now))));
-            Assert.IsType<Heard.Answer>(session.Hear(question, Answer(session, question, user, now)));
+            Assert.IsType<DatagramOutcome.Answer>(session.Hear(question, Answer(session, question, user, now)));
         }
     }
 
@@ -68,7 +68,7 @@ public sealed class DistrustTests
             var session = Knowing(user);
             time.Advance(TimeSpan.FromSeconds(100));
             var (question, now) = (Get(), session.Now!);
-            Assert.IsType<Heard.Answer>(session.Hear(question, Answer(session, question, user, now with { Seconds = now.Seconds - 90 })));
+            Assert.IsType<DatagramOutcome.Answer>(session.Hear(question, Answer(session, question, user, now with { Seconds = now.Seconds - 90 })));
             Assert.Equal(user == Signing ? 1 : 0, session.ClockWentBack);
         }
     }
@@ -78,7 +78,7 @@ public sealed class DistrustTests
     {
         var (session, question) = (Knowing(Signing), Get());
         var ahead = session.Now! with { Seconds = session.Now!.Seconds + 30 };
-        Assert.IsType<Heard.Answer>(session.Hear(question, Answer(session, question, Signing, ahead)));
+        Assert.IsType<DatagramOutcome.Answer>(session.Hear(question, Answer(session, question, Signing, ahead)));
         Assert.Equal(ahead, session.Now);
     }
 
@@ -90,7 +90,7 @@ public sealed class DistrustTests
         {
             var set = Set(session.Now!);
             var report = Answer(session, set, Signing, session.Now!, PduType.Report, new VarBind(UsmStats.Name(UsmReport.UnknownEngineId), new SnmpValue.Counter(1)));
-            Assert.Equal(UsmReport.UnknownEngineId, Assert.IsType<SnmpAnswer.Refused>(Assert.IsType<Heard.Answer>(session.Hear(set, report)).What).Report);
+            Assert.Equal(UsmReport.UnknownEngineId, Assert.IsType<SnmpAnswer.Refused>(Assert.IsType<DatagramOutcome.Answer>(session.Hear(set, report)).What).Report);
             Assert.Empty(Recorded.Decode(session.Build(Get())).Security.Engine);
         }
     }

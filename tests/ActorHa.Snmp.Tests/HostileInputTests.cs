@@ -17,14 +17,14 @@ public sealed class HostileInputTests
         for (var i = 0; i < Rounds; i++)
         {
             var session = new UsmSession(Recorded.Reader, TimeProvider.System);
-            var question = new Question(PduType.Get, [VarBind.Asking(OneNumber.Name)], null);
-            Assert.IsType<Heard.AskAgain>(session.Hear(question, agent.Answer(session.Build(question))!));
-            Assert.IsType<Heard.AskAgain>(session.Hear(question, agent.Answer(session.Build(question))!));
+            var question = new PendingSnmpRequest(PduType.Get, [VarBind.Asking(OneNumber.Name)], null);
+            Assert.IsType<DatagramOutcome.AskAgain>(session.Hear(question, agent.Answer(session.Build(question))!));
+            Assert.IsType<DatagramOutcome.AskAgain>(session.Hear(question, agent.Answer(session.Build(question))!));
             var answer = agent.Answer(session.Build(question))!;
             var forged = Mutate(answer, random);
             if (forged.AsSpan().SequenceEqual(answer)) continue;
             var heard = session.Hear(question, forged);
-            Assert.False(heard is Heard.Answer { What: SnmpAnswer.Response }, Convert.ToHexString(forged));
+            Assert.False(heard is DatagramOutcome.Answer { What: SnmpAnswer.Response }, Convert.ToHexString(forged));
         }
     }
 

@@ -29,13 +29,13 @@ public sealed class RecordedPacketTests
     {
         foreach (var datagram in new[] { Recorded.GetRequest, Recorded.GetResponse })
         {
-            Assert.True(Sealing.IsGenuine(datagram, Recorded.Decode(datagram), Recorded.Reader.KeysFor(Recorded.Engine)));
+            Assert.True(UsmMessageProtection.IsGenuine(datagram, Recorded.Decode(datagram), Recorded.Reader.KeysFor(Recorded.Engine)));
             for (var i = 0; i < datagram.Length; i++)
             {
                 var forged = (byte[])datagram.Clone();
                 forged[i] ^= 1;
                 if (V3Message.TryDecode(forged, out var message, out _))
-                    Assert.False(Sealing.IsGenuine(forged, message, Recorded.Reader.KeysFor(Recorded.Engine)), $"octet {i}");
+                    Assert.False(UsmMessageProtection.IsGenuine(forged, message, Recorded.Reader.KeysFor(Recorded.Engine)), $"octet {i}");
             }
         }
     }
@@ -45,7 +45,7 @@ public sealed class RecordedPacketTests
     {
         var recorded = Recorded.Decode(Recorded.GetRequest);
         var at = new EngineMoment(Recorded.Engine, 1, 160);
-        var built = Sealing.Seal(Recorded.Reader, at, MessageFlags.Auth, true, recorded.MessageId, recorded.MaxSize, recorded.Scoped!);
+        var built = UsmMessageProtection.Seal(Recorded.Reader, at, MessageFlags.Auth, true, recorded.MessageId, recorded.MaxSize, recorded.Scoped!);
         Assert.Equal(Convert.ToHexString(Recorded.GetRequest), Convert.ToHexString(built));
     }
 
@@ -64,8 +64,8 @@ public sealed class RecordedPacketTests
         var keys = Recorded.Private.KeysFor(Recorded.Engine);
         Assert.Equal("5d87050bdc9afee483d913e55770b22d87726c5f5ab6fb9a09f810b60c632480", Convert.ToHexStringLower(keys.Auth));
         Assert.Equal("05694c98efd96e8b3d835e180865351a", Convert.ToHexStringLower(keys.Priv));
-        Assert.True(Sealing.IsGenuine(Recorded.PrivResponse, message, keys));
-        Assert.True(Sealing.TryOpen(message, keys, out var scoped, out _));
+        Assert.True(UsmMessageProtection.IsGenuine(Recorded.PrivResponse, message, keys));
+        Assert.True(UsmMessageProtection.TryOpen(message, keys, out var scoped, out _));
         Assert.Equal(Convert.ToHexString(Recorded.PrivPlain), Convert.ToHexString(V3Message.Encode(scoped)));
         Assert.Equal([new VarBind(Led.With(1), new SnmpValue.Integer(2))], scoped.Pdu.Binds);
     }

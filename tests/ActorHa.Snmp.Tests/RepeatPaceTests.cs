@@ -10,7 +10,7 @@ public sealed class RepeatPaceTests
     [Fact]
     public void The_retry_pause_grows_up_to_a_second()
     {
-        var pace = new RepeatPace(Ms(300));
+        var pace = new SnmpRetryBackoff(Ms(300));
         Assert.Equal(Ms(300), pace.First);
         Assert.Equal(Ms(600), pace.After(Ms(300)));
         Assert.Equal(Ms(1000), pace.After(Ms(600)));
@@ -20,7 +20,7 @@ public sealed class RepeatPaceTests
     [Fact]
     public void A_slow_device_is_given_twice_its_time_and_a_quick_one_is_asked_soon_again()
     {
-        var pace = new RepeatPace(Ms(300));
+        var pace = new SnmpRetryBackoff(Ms(300));
         pace.Answered(Ms(1500));
         Assert.Equal(Ms(3000), pace.First);
         Assert.Equal(Ms(3000), pace.After(pace.First));
@@ -31,7 +31,7 @@ public sealed class RepeatPaceTests
     [Fact]
     public void An_answer_after_weeks_of_silence_makes_no_pause_that_a_timer_refuses()
     {
-        var pace = new RepeatPace(Ms(300));
+        var pace = new SnmpRetryBackoff(Ms(300));
         pace.Answered(TimeSpan.FromDays(30));
         using var timer = new CancellationTokenSource(pace.First);
         Assert.Equal(TimeSpan.FromMinutes(2), pace.First);

@@ -19,32 +19,32 @@ public sealed class SessionTests
 
     private UsmSession Manager(UsmUser? user = null) => new(user ?? User, time);
 
-    private static Question Get() => new(PduType.Get, [VarBind.Asking(OneNumber.Name)], null);
+    private static PendingSnmpRequest Get() => new(PduType.Get, [VarBind.Asking(OneNumber.Name)], null);
 
-    private static Question Set(int number, EngineMoment? at = null) =>
+    private static PendingSnmpRequest Set(int number, EngineMoment? at = null) =>
         new(PduType.Set, [new VarBind(OneNumber.Name, new SnmpValue.Integer(number))], at);
 
     /// <summary>Asks until there is an answer; null when the agent was silent.</summary>
-    private static SnmpAnswer? Ask(UsmSession manager, AgentSession agent, Question question)
+    private static SnmpAnswer? Ask(UsmSession manager, AgentSession agent, PendingSnmpRequest question)
     {
         for (var i = 0; i < 20; i++)
         {
             if (agent.Answer(manager.Build(question)) is not { } datagram) return null;
             switch (manager.Hear(question, datagram))
             {
-                case Heard.Answer answer: return answer.What;
-                case Heard.Dropped dropped: throw new InvalidOperationException($"dropped: {dropped}");
+                case DatagramOutcome.Answer answer: return answer.What;
+                case DatagramOutcome.Dropped dropped: throw new InvalidOperationException($"dropped: {dropped}");
             }
         }
         throw new InvalidOperationException("no end");
     }
 
     /// <summary>The device's signed answer to the last try of a question, told at a moment of its clock.</summary>
-    private static byte[] Answered(UsmSession manager, Question question, EngineMoment at)
+    private static byte[] Answered(UsmSession manager, PendingSnmpRequest question, EngineMoment at)
     {
         var id = Recorded.Decode(manager.Build(question)).MessageId;
         var pdu = new Pdu(PduType.Response, question.RequestId, 0, 0, question.Binds);
-        return Sealing.Seal(User, at, MessageFlags.Auth, false, id, V3Message.LargestSize, new ScopedPdu(at.Engine.Octets.ToArray(), "", pdu));
+        return UsmMessageProtection.Seal(User, at, MessageFlags.Auth, false, id, V3Message.LargestSize, new ScopedPdu(at.Engine.Octets.ToArray(), "", pdu));
     }
 
     private static SnmpAnswer.Response Good(SnmpAnswer? answer)
@@ -79,13 +79,13 @@ public sealed class SessionTests
     public void The_first_question_takes_a_discovery_and_a_look_at_the_time_and_the_next_one_neither()
     {
         var (manager, agent, question) = (Manager(), Agent(), Get());
-        Assert.IsType<Heard.AskAgain>(manager.Hear(question, agent.Answer(manager.Build(question))!));
+        Assert.IsType<DatagramOutcome.AskAgain>(manager.Hear(question, agent.Answer(manager.Build(question))!));
         Assert.Null(manager.Now);
-        Assert.IsType<Heard.AskAgain>(manager.Hear(question, agent.Answer(manager.Build(question))!));
+        Assert.IsType<DatagramOutcome.AskAgain>(manager.Hear(question, agent.Answer(manager.Build(question))!));
         Assert.Equal(new EngineMoment(Engine, 7, 0), manager.Now);
-        Assert.IsType<Heard.Answer>(manager.Hear(question, agent.Answer(manager.Build(question))!));
+        Assert.IsType<DatagramOutcome.Answer>(manager.Hear(question, agent.Answer(manager.Build(question))!));
         var next = Get();
-        Assert.IsType<Heard.Answer>(manager.Hear(next, agent.Answer(manager.Build(next))!));
+        Assert.IsType<DatagramOutcome.Answer>(manager.Hear(next, agent.Answer(manager.Build(next))!));
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class SessionTests
         time.Advance(TimeSpan.FromSeconds(1000));
         Assert.InRange(manager.Now!.Seconds, 1000, 1001);
         var question = Get();
-        Assert.IsType<Heard.Answer>(manager.Hear(question, agent.Answer(manager.Build(question))!));
+        Assert.IsType<DatagramOutcome.Answer>(manager.Hear(question, agent.Answer(manager.Build(question))!));
     }
 
     [Fact]
@@ -168,7 +168,7 @@ public sealed class SessionTests
         {
             var answer = agent.Answer(manager.Build(question))!;
             time.Advance(TimeSpan.FromSeconds(asleep));
-            Assert.IsType<Heard.Answer>(manager.Hear(question, answer));
+            Assert.IsType<DatagramOutcome.Answer>(manager.Hear(question, answer));
             Assert.Equal(0, manager.ClockWentBack);
         }
     }
@@ -182,7 +182,7 @@ public sealed class SessionTests
         time.Advance(TimeSpan.FromSeconds(152));
         var answer = agent.Answer(manager.Build(question))!;
         time.Advance(TimeSpan.FromSeconds(300));
-        Assert.IsType<SnmpAnswer.Refused>(Assert.IsType<Heard.Answer>(manager.Hear(question, answer)).What);
+        Assert.IsType<SnmpAnswer.Refused>(Assert.IsType<DatagramOutcome.Answer>(manager.Hear(question, answer)).What);
         Assert.Equal(0, manager.ClockWentBack);
     }
 
@@ -195,7 +195,7 @@ public sealed class SessionTests
         var first = agent.Answer(manager.Build(question))!;
         time.Advance(TimeSpan.FromSeconds(60));
         manager.Build(question);
-        Assert.IsType<Heard.Answer>(manager.Hear(question, first));
+        Assert.IsType<DatagramOutcome.Answer>(manager.Hear(question, first));
         Assert.Equal(0, manager.ClockWentBack);
     }
 
@@ -210,7 +210,7 @@ public sealed class SessionTests
         time.Advance(TimeSpan.FromHours(12));
         var question = Get();
         var said = manager.Now!;
-        Assert.IsType<Heard.Answer>(manager.Hear(question, Answered(manager, question, said with { Seconds = said.Seconds - 40 })));
+        Assert.IsType<DatagramOutcome.Answer>(manager.Hear(question, Answered(manager, question, said with { Seconds = said.Seconds - 40 })));
         Assert.Equal(0, manager.ClockWentBack);
     }
 
@@ -220,11 +220,11 @@ public sealed class SessionTests
         var (manager, agent, old) = (Manager(), Agent(boots: 1), Get());
         Good(Ask(manager, agent, Get()));
         var recorded = agent.Answer(manager.Build(old))!;
-        Assert.IsType<Heard.Answer>(manager.Hear(old, recorded));
+        Assert.IsType<DatagramOutcome.Answer>(manager.Hear(old, recorded));
         time.Advance(TimeSpan.FromSeconds(100));
         var question = Get();
         manager.Build(question);
-        Assert.Equal(DropReason.NotAsked, Assert.IsType<Heard.Dropped>(manager.Hear(question, recorded)).Reason);
+        Assert.Equal(DropReason.NotAsked, Assert.IsType<DatagramOutcome.Dropped>(manager.Hear(question, recorded)).Reason);
         Good(Ask(manager, agent, question));
         Assert.InRange(manager.Now!.Seconds, 100, 101);
         Assert.Equal(0, manager.ClockWentBack);
@@ -242,7 +242,7 @@ public sealed class SessionTests
         Good(Ask(manager, Agent(boots: 2), Get()));
         var question = Get();
         manager.Build(question);
-        Assert.Equal(DropReason.NotAsked, Assert.IsType<Heard.Dropped>(manager.Hear(question, report)).Reason);
+        Assert.Equal(DropReason.NotAsked, Assert.IsType<DatagramOutcome.Dropped>(manager.Hear(question, report)).Reason);
         Assert.Equal(2, manager.Now!.Boots);
     }
 
@@ -254,7 +254,7 @@ public sealed class SessionTests
         var (older, newer) = (Get(), Get());
         var late = agent.Answer(manager.Build(older))!;
         manager.Build(newer);
-        Assert.Equal(DropReason.NotAsked, Assert.IsType<Heard.Dropped>(manager.Hear(newer, late)).Reason);
+        Assert.Equal(DropReason.NotAsked, Assert.IsType<DatagramOutcome.Dropped>(manager.Hear(newer, late)).Reason);
     }
 
     [Fact]
@@ -264,7 +264,7 @@ public sealed class SessionTests
         Good(Ask(manager, agent, Get()));
         var first = agent.Answer(manager.Build(question))!;
         manager.Build(question);
-        Assert.IsType<Heard.Answer>(manager.Hear(question, first));
+        Assert.IsType<DatagramOutcome.Answer>(manager.Hear(question, first));
     }
 
     [Fact]
@@ -286,7 +286,7 @@ public sealed class SessionTests
         Good(Ask(manager, agent, Get()));
         var answer = agent.Answer(manager.Build(question))!;
         time.Advance(TimeSpan.FromSeconds(152));
-        Assert.Equal(DropReason.OutsideTimeWindow, Assert.IsType<Heard.Dropped>(manager.Hear(question, answer)).Reason);
+        Assert.Equal(DropReason.OutsideTimeWindow, Assert.IsType<DatagramOutcome.Dropped>(manager.Hear(question, answer)).Reason);
     }
 
     [Fact]
@@ -299,7 +299,7 @@ public sealed class SessionTests
         var pdu = new Pdu(PduType.Response, question.RequestId, 0, 0, [new VarBind(OneNumber.Name, new SnmpValue.Integer(0))]);
         var security = new SecurityParameters(Engine.Octets.ToArray(), 7, 0, User.Name, [], []);
         var forged = new V3Message(id, 65507, 0, security, new ScopedPdu(Engine.Octets.ToArray(), "", pdu), null).Encode();
-        Assert.Equal(DropReason.WrongLevel, Assert.IsType<Heard.Dropped>(manager.Hear(question, forged)).Reason);
+        Assert.Equal(DropReason.WrongLevel, Assert.IsType<DatagramOutcome.Dropped>(manager.Hear(question, forged)).Reason);
     }
 
     [Fact]
@@ -311,8 +311,8 @@ public sealed class SessionTests
         var question = Get();
         var id = Recorded.Decode(manager.Build(question)).MessageId;
         var pdu = new Pdu(PduType.Response, question.RequestId, 0, 0, question.Binds);
-        var plain = Sealing.Seal(user, manager.Now!, MessageFlags.Auth, false, id, 65507, new ScopedPdu([], "", pdu));
-        Assert.Equal(DropReason.WrongLevel, Assert.IsType<Heard.Dropped>(manager.Hear(question, plain)).Reason);
+        var plain = UsmMessageProtection.Seal(user, manager.Now!, MessageFlags.Auth, false, id, 65507, new ScopedPdu([], "", pdu));
+        Assert.Equal(DropReason.WrongLevel, Assert.IsType<DatagramOutcome.Dropped>(manager.Hear(question, plain)).Reason);
     }
 
     public static TheoryData<string, Func<Pdu, Pdu>> WrongAnswers() => new()
@@ -333,8 +333,8 @@ public sealed class SessionTests
         var question = Get();
         var id = Recorded.Decode(manager.Build(question)).MessageId;
         var pdu = change(new Pdu(PduType.Response, question.RequestId, 0, 0, question.Binds));
-        var forged = Sealing.Seal(User, manager.Now!, MessageFlags.Auth, false, id, 65507, new ScopedPdu([], "", pdu));
-        var dropped = Assert.IsType<Heard.Dropped>(manager.Hear(question, forged));
+        var forged = UsmMessageProtection.Seal(User, manager.Now!, MessageFlags.Auth, false, id, 65507, new ScopedPdu([], "", pdu));
+        var dropped = Assert.IsType<DatagramOutcome.Dropped>(manager.Hear(question, forged));
         Assert.True(dropped.Reason == DropReason.WrongContent, $"{what}: {dropped}");
     }
 
@@ -348,7 +348,7 @@ public sealed class SessionTests
         var pdu = new Pdu(PduType.Report, question.RequestId, 0, 0, [new(UsmStats.Name(UsmReport.NotInTimeWindow), new SnmpValue.Counter(1))]);
         var security = new SecurityParameters(Engine.Octets.ToArray(), 99, 9, User.Name, [], []);
         var forged = new V3Message(id, 65507, 0, security, new ScopedPdu([], "", pdu), null).Encode();
-        Assert.Equal(DropReason.WrongLevel, Assert.IsType<Heard.Dropped>(manager.Hear(question, forged)).Reason);
+        Assert.Equal(DropReason.WrongLevel, Assert.IsType<DatagramOutcome.Dropped>(manager.Hear(question, forged)).Reason);
         Assert.Equal(7, manager.Now!.Boots);
     }
 
@@ -421,12 +421,12 @@ public sealed class SessionTests
     public void A_liar_that_names_one_engine_after_the_other_is_not_followed_for_ever()
     {
         var (manager, question) = (Manager(), Get());
-        Heard heard = new Heard.AskAgain();
-        for (byte i = 0; i < 20 && heard is Heard.AskAgain; i++)
+        DatagramOutcome heard = new DatagramOutcome.AskAgain();
+        for (byte i = 0; i < 20 && heard is DatagramOutcome.AskAgain; i++)
         {
             var asked = manager.Build(question);
             heard = manager.Hear(question, new AgentSession(EngineId.Of([1, 2, 3, 4, i]), 1, [], tree, time).Answer(asked)!);
         }
-        Assert.IsType<SnmpAnswer.NoAnswer>(Assert.IsType<Heard.Answer>(heard).What);
+        Assert.IsType<SnmpAnswer.NoAnswer>(Assert.IsType<DatagramOutcome.Answer>(heard).What);
     }
 }

@@ -115,7 +115,7 @@ public sealed class SnmpdProtocolTests
         Response(await manager.GetAsync([Led.With(1)], Patience));
         var now = manager.Now!;
         var scoped = new ScopedPdu(now.Engine.Octets.ToArray(), "", Pdu.Request(PduType.Set, 5, Write(3)));
-        var recorded = Sealing.Seal(user, now, user.Level, true, 5, 65507, scoped);
+        var recorded = UsmMessageProtection.Seal(user, now, user.Level, true, 5, 65507, scoped);
         await Replay();
         await Replay();
         Assert.Equal(["1 3", "1 3"], chassis.Sets);

@@ -16,7 +16,7 @@ public sealed class VectorTests
     [InlineData(AuthProtocol.Sha1, "9fb5cc0381497b3793528939ff788d5d79145211")]
     [InlineData(AuthProtocol.Sha256, "ab51014d1e077f6017df2b12bee5f5aa72993177e9bb569c4dff5a4ca0b4afac")]
     public void A_password_becomes_the_published_key(AuthProtocol protocol, string key) =>
-        Assert.Equal(key, Hex(Passwords.ToKey(protocol, "maplesyrup")));
+        Assert.Equal(key, Hex(UsmKeyDerivation.ToKey(protocol, "maplesyrup")));
 
     [Theory]
     [InlineData(AuthProtocol.Md5, "526f5eed9fcce26f8964c2930787d82b")]
@@ -53,7 +53,7 @@ public sealed class VectorTests
     [Fact]
     public void The_signature_is_the_beginning_of_the_HMAC() => Assert.Equal(
         "b617318655057264e28bc0b6",
-        Hex(Auth.Mac(AuthProtocol.Sha1, Enumerable.Repeat((byte)0x0b, 20).ToArray(), "Hi There"u8)));
+        Hex(AuthAlgorithms.Mac(AuthProtocol.Sha1, Enumerable.Repeat((byte)0x0b, 20).ToArray(), "Hi There"u8)));
 
     // NIST SP 800-38A F.3.13.
     [Theory]

@@ -10,10 +10,10 @@ namespace ActorHa.Agent.Actors;
 /// Powers one other host off until that is proven. Otherwise it checks periodically that fencing would work.
 /// <list type="bullet">
 /// <item>Receives: <see cref="FenceTarget"/> and <see cref="FenceOrdered"/> from the decision loop, <see cref="TargetSeen"/> and
-/// <see cref="PowerWanted"/> from the host's node watcher, the fence device's answers, and timers.</item>
+/// <see cref="PowerReadingRequested"/> from the host's node watcher, the fence device's answers, and timers.</item>
 /// <item>Feeds: <see cref="FenceExecutor"/>.</item>
-/// <item>Sends: power commands and readings to <see cref="FencePlugs"/>, <see cref="FencerSaid"/> and <see cref="ProtectionSaid"/> to
-/// the decision loop, and <see cref="PowerAnswered"/> to the node watcher.</item>
+/// <item>Sends: power commands and readings to <see cref="FencePlugs"/>, <see cref="FenceProgressReported"/> and
+/// <see cref="ProtectionReported"/> to the decision loop, and <see cref="PowerAnswered"/> to the node watcher.</item>
 /// </list>
 /// </summary>
 /// <param name="host">The host that this actor can fence.</param>
@@ -54,27 +54,27 @@ public sealed class FencerActor(
     protected override void PreStart() => _nextCheck = After(FirstCheckAfter, new CheckProtection());
 
     /// <inheritdoc/>
-    protected override void Take(FencerMessage message)
+    protected override void OnMessage(FencerMessage message)
     {
         _stalls.NoteMessage(Now);
         switch (message)
         {
-            case Walk { Message: FenceTarget target }:
+            case ExecutorInput { Message: FenceTarget target }:
                 OnTarget(target);
                 break;
-            case Walk { Message: FenceOrdered ordered }:
+            case ExecutorInput { Message: FenceOrdered ordered }:
                 OnOrdered(ordered);
                 break;
-            case Walk { Message: TargetSeen seen }:
+            case ExecutorInput { Message: TargetSeen seen }:
                 OnTargetSeen(seen);
                 break;
-            case Walk input:
+            case ExecutorInput input:
                 Feed(input.Message);
                 break;
-            case StillAwake:
+            case StallCheck:
                 OnStallCheck();
                 break;
-            case PowerWanted wanted:
+            case PowerReadingRequested wanted:
                 OnPowerWanted(wanted);
                 break;
             case PowerReadingReceived received:
@@ -83,7 +83,7 @@ public sealed class FencerActor(
             case CheckProtection check:
                 OnCheckDue(check);
                 break;
-            case ProtectionCame result:
+            case ProtectionChecked result:
                 OnChecked(result.Protection);
                 break;
         }
@@ -129,7 +129,7 @@ public sealed class FencerActor(
         ScheduleStallCheck();
     }
 
-    private void OnPowerWanted(PowerWanted wanted)
+    private void OnPowerWanted(PowerReadingRequested wanted)
     {
         // A slow device answers readings one after the other, and a power-off command would wait behind them all.
         if (_isReadingForWatcher || executor.NeedsDeviceAlone) return;
@@ -160,7 +160,7 @@ public sealed class FencerActor(
     {
         var mustRepeat = _check.End();
         _hasLastCheckPassed = protection.Ready;
-        quorum.Tell(new ProtectionSaid(host, protection));
+        quorum.Tell(new ProtectionReported(host, protection));
         if (protection.RoundTrip is { } roundTrip) Feed(new DeviceMeasured(roundTrip));
 
         // Replace the pending timer, so that extra checks do not multiply the periodic ones.
@@ -178,11 +178,11 @@ public sealed class FencerActor(
         {
             switch (effect)
             {
-                case SayFence progress:
+                case ReportFence progress:
                     Report(progress);
                     break;
                 case WakeFencer wake:
-                    After(wake.After, new Walk(new FenceTick()));
+                    After(wake.After, new ExecutorInput(new FenceTick()));
                     break;
                 case ReadPower read:
                     _level = read.Level;
@@ -198,12 +198,12 @@ public sealed class FencerActor(
         }
     }
 
-    private void Report(SayFence progress)
+    private void Report(ReportFence progress)
     {
         var report = progress.Report;
         var text = $"{report.Outcome} after {report.Sent} power command(s): {report.Detail}";
         FencerLog.Report(log, host.Value, text);
-        quorum.Tell(new FencerSaid(host, report));
+        quorum.Tell(new FenceProgressReported(host, report));
     }
 
     private void BeginPowerOff(int level)
@@ -211,13 +211,13 @@ public sealed class FencerActor(
         _level = level;
         var levelNumber = $"{level + 1}";
         FencerLog.SendingPowerOff(log, host.Value, levelNumber);
-        Pipe(async cancel => new Walk(await plugs.OffAsync(host, level, _timers.DevicePatience, cancel)), Unanswered);
+        Pipe(async cancel => new ExecutorInput(await plugs.OffAsync(host, level, _timers.DevicePatience, cancel)), Unanswered);
     }
 
     private void BeginPowerOn(int level)
     {
         _level = level;
-        Pipe(async cancel => new Walk(await plugs.OnAsync(host, level, _timers.DevicePatience, cancel)), Unanswered);
+        Pipe(async cancel => new ExecutorInput(await plugs.OnAsync(host, level, _timers.DevicePatience, cancel)), Unanswered);
     }
 
     private void BeginReading(int level, IActorRef? watcher)
@@ -245,12 +245,12 @@ public sealed class FencerActor(
         var fingerprint = plugs.Fingerprint(host) ?? "";
         var isHeard = _isHostHeard;
         _checkedFingerprint = fingerprint;
-        Pipe(CheckAsync, failure => new ProtectionCame(new Protection(false, false, fingerprint, failure.Message, Now)));
+        Pipe(CheckAsync, failure => new ProtectionChecked(new Protection(false, false, fingerprint, failure.Message, Now)));
 
         async Task<FencerMessage> CheckAsync(CancellationToken cancel)
         {
             var protection = await plugs.CheckAsync(host, fingerprint, isHeard, _timers.DevicePatience, Now, cancel);
-            return new ProtectionCame(protection);
+            return new ProtectionChecked(protection);
         }
     }
 
@@ -263,16 +263,17 @@ public sealed class FencerActor(
     {
         if (!_hasPowerOffOrder || _stalls.IsRunning) return;
         _stalls.Start(Now);
-        After(StallCheckInterval, new StillAwake());
+        After(StallCheckInterval, new StallCheck());
     }
 
-    private static Walk Unanswered(Exception failure) => new(new SetDone(Answered: false, Refused: false, failure.Message));
+    private static ExecutorInput Unanswered(Exception failure) =>
+        new(new PowerCommandEnded(Answered: false, Refused: false, failure.Message));
 
     private static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;
 
     private static TimeSpan Jitter(TimeSpan period) => period * (0.8 + (Random.Shared.NextDouble() * 0.4));
 
-    /// <summary>Measures the gaps between messages. Invariant: it runs exactly while a <see cref="StillAwake"/> is pending.</summary>
+    /// <summary>Measures the gaps between messages. Invariant: it runs exactly while a <see cref="StallCheck"/> is pending.</summary>
     private sealed class StallMeter
     {
         private Instant? _lastMessageAt;

@@ -8,10 +8,10 @@ namespace ActorHa.Agent.Actors;
 public abstract record FencerMessage;
 
 /// <summary>Carries a message to the actor's <see cref="FenceExecutor"/>.</summary>
-public sealed record Walk(FenceMessage Message) : FencerMessage;
+public sealed record ExecutorInput(FenceMessage Message) : FencerMessage;
 
 /// <summary>The host's <see cref="NodeWatcherActor"/> asks for a power reading.</summary>
-public sealed record PowerWanted(IActorRef Watcher) : FencerMessage;
+public sealed record PowerReadingRequested(IActorRef Watcher) : FencerMessage;
 
 /// <summary>The result of a power reading. The watcher is null if the executor asked for the reading.</summary>
 public sealed record PowerReadingReceived(Instant Asked, PowerReading Reading, IActorRef? Watcher) : FencerMessage;
@@ -20,7 +20,7 @@ public sealed record PowerReadingReceived(Instant Asked, PowerReading Reading, I
 public sealed record CheckProtection : FencerMessage;
 
 /// <summary>The result of a protection check.</summary>
-public sealed record ProtectionCame(Protection Protection) : FencerMessage;
+public sealed record ProtectionChecked(Protection Protection) : FencerMessage;
 
 /// <summary>A timer that repeats during a power-off order. If it comes late, the process was stalled.</summary>
-public sealed record StillAwake : FencerMessage;
+public sealed record StallCheck : FencerMessage;

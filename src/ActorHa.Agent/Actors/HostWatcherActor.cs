@@ -9,11 +9,11 @@ namespace ActorHa.Agent.Actors;
 /// <summary>
 /// Scans this host for VM processes every few seconds, and distributes the hypervisor's events.
 /// <list type="bullet">
-/// <item>Receives: <see cref="Enlist"/> and <see cref="ScanNow"/> from the VM supervisors, <see cref="KillEverything"/> from the
-/// decision loop, the hypervisor's answers and events, and timers.</item>
+/// <item>Receives: <see cref="SubscribeSupervisor"/> and <see cref="ScanNow"/> from the VM supervisors, <see cref="KillAllVmProcesses"/>
+/// from the decision loop, the hypervisor's answers and events, and timers.</item>
 /// <item>Feeds: no state machine of its own. Its findings reach each <see cref="VmLifecycle"/> through that VM's supervisor.</item>
-/// <item>Sends: <see cref="VmLooked"/>, <see cref="VmNotSeen"/>, <see cref="VmEnded"/> and <see cref="VmTick"/> to the supervisors, and
-/// <see cref="WellSaid"/>, <see cref="GuestsListed"/> and <see cref="VmsDescribed"/> to the decision loop.</item>
+/// <item>Sends: <see cref="VmScanned"/>, <see cref="VmScanFailed"/>, <see cref="VmEnded"/> and <see cref="VmTick"/> to the supervisors, and
+/// <see cref="HostHealthReported"/>, <see cref="GuestsListed"/> and <see cref="VmsDescribed"/> to the decision loop.</item>
 /// </list>
 /// </summary>
 public sealed class HostWatcherActor(
@@ -36,7 +36,7 @@ public sealed class HostWatcherActor(
     private HashSet<VmName> _arrived = [];
 
     /// <summary>The order to kill all VMs. Once given, it is never withdrawn.</summary>
-    private KillEverything? _killOrder;
+    private KillAllVmProcesses? _killOrder;
 
     /// <summary>Creates a watcher that does not track paused or hung guests.</summary>
     public HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, ILogger log)
@@ -47,65 +47,65 @@ public sealed class HostWatcherActor(
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        After(TimeSpan.Zero, new LookTick());
+        After(TimeSpan.Zero, new ScanTick());
         AwaitNextEvent();
     }
 
     /// <inheritdoc/>
-    protected override void Take(HostWatcherMessage message)
+    protected override void OnMessage(HostWatcherMessage message)
     {
         switch (message)
         {
-            case LookTick tick:
+            case ScanTick tick:
                 OnTick(tick);
                 break;
             case ScanNow:
                 BeginScan();
                 break;
-            case Enlist subscription:
+            case SubscribeSupervisor subscription:
                 OnSubscription(subscription);
                 break;
-            case Found scan:
+            case ScanCompleted scan:
                 OnScanned(scan);
                 break;
-            case SearchFailed failure:
+            case ScanFailed failure:
                 OnScanFailed(failure);
                 break;
-            case SearchDue overdue:
+            case ScanOverdue overdue:
                 OnScanOverdue(overdue);
                 break;
-            case Described described:
+            case VmDescriptionsRead described:
                 OnDescribed(described);
                 break;
-            case NotFound failure:
+            case HypervisorFailed failure:
                 ReportUnhealthy(failure.Why);
                 break;
             case HypervisorEventReceived received:
                 OnEvent(received.Notice);
                 break;
-            case KillEverything order:
+            case KillAllVmProcesses order:
                 OnKillOrder(order);
                 break;
         }
     }
 
-    private void OnTick(LookTick tick)
+    private void OnTick(ScanTick tick)
     {
         After(ScanInterval, tick);
         BeginScan();
         BeginDescribing();
     }
 
-    private void OnSubscription(Enlist subscription)
+    private void OnSubscription(SubscribeSupervisor subscription)
     {
         _supervisors[subscription.Vm] = subscription.Supervisor;
         BeginScan();
     }
 
-    private void OnScanned(Found scan)
+    private void OnScanned(ScanCompleted scan)
     {
         EndScan();
-        quorum.Tell(new WellSaid(true, ""));
+        quorum.Tell(new HostHealthReported(true, ""));
         if (scan.Guests is { } guests) quorum.Tell(new GuestsListed([.. guests], scan.Asked));
         guestStates?.Found(scan.Vms);
         DescribeArrivals(scan);
@@ -113,13 +113,13 @@ public sealed class HostWatcherActor(
         TellSupervisors(scan);
     }
 
-    private void OnScanFailed(SearchFailed failure)
+    private void OnScanFailed(ScanFailed failure)
     {
         EndScan();
         ReportUnhealthy(failure.Why);
     }
 
-    private void OnScanOverdue(SearchDue overdue)
+    private void OnScanOverdue(ScanOverdue overdue)
     {
         // A parallel scan would block too. The blocked scan's result will be stale, so another scan must follow it.
         _scan.RequestRepeat();
@@ -127,7 +127,7 @@ public sealed class HostWatcherActor(
         ReportUnhealthy($"the hypervisor does not answer: a search has not ended within {ScanTimeout.TotalSeconds:0} s");
     }
 
-    private void OnDescribed(Described described)
+    private void OnDescribed(VmDescriptionsRead described)
     {
         _isDescribing = false;
         if (!described.Vms.IsDefault) quorum.Tell(new VmsDescribed(described.Vms));
@@ -157,7 +157,7 @@ public sealed class HostWatcherActor(
         });
     }
 
-    private void OnKillOrder(KillEverything order)
+    private void OnKillOrder(KillAllVmProcesses order)
     {
         _killOrder = order;
         Kill(_supervisors.Keys, order);
@@ -166,16 +166,16 @@ public sealed class HostWatcherActor(
     private void BeginScan()
     {
         if (!_scan.TryBegin()) return;
-        _scanDeadline = After(ScanTimeout, new SearchDue());
+        _scanDeadline = After(ScanTimeout, new ScanOverdue());
         var asked = Now;
-        Pipe(cancel => ScanAsync(asked, cancel), failure => new SearchFailed(failure.Message));
+        Pipe(cancel => ScanAsync(asked, cancel), failure => new ScanFailed(failure.Message));
     }
 
     private async Task<HostWatcherMessage> ScanAsync(Instant asked, CancellationToken cancel)
     {
-        if (hypervisor is not IFollowsOperations driver) return new Found(await hypervisor.FindAsync(cancel), asked);
+        if (hypervisor is not IFollowsOperations driver) return new ScanCompleted(await hypervisor.FindAsync(cancel), asked);
         var search = await driver.SearchAsync(cancel);
-        return new Found(search.Vms, asked) { Activities = search.Activities, Guests = search.Guests };
+        return new ScanCompleted(search.Vms, asked) { Activities = search.Activities, Guests = search.Guests };
     }
 
     private void EndScan()
@@ -185,36 +185,36 @@ public sealed class HostWatcherActor(
         if (mustRepeat) BeginScan();
     }
 
-    private void TellSupervisors(Found scan)
+    private void TellSupervisors(ScanCompleted scan)
     {
         var processes = scan.Vms.ToLookup(process => process.Vm);
         foreach (var (vm, supervisor) in _supervisors)
         {
             var process = processes[vm].FirstOrDefault();
             var activity = scan.Activities.GetValueOrDefault(vm, VmActivity.None);
-            supervisor.Tell(new VmLooked(process?.Pid, process?.Epoch, scan.Asked) { Activity = activity });
+            supervisor.Tell(new VmScanned(process?.Pid, process?.Epoch, scan.Asked) { Activity = activity });
         }
     }
 
     /// <summary>A process that has survived the kill order is killed again after every scan.</summary>
-    private void KillSurvivors(Found scan)
+    private void KillSurvivors(ScanCompleted scan)
     {
         if (_killOrder is null) return;
         var running = scan.Vms.Select(process => process.Vm);
         Kill(running.Where(_supervisors.ContainsKey), _killOrder);
     }
 
-    private void Kill(IEnumerable<VmName> vms, KillEverything order)
+    private void Kill(IEnumerable<VmName> vms, KillAllVmProcesses order)
     {
         foreach (var vm in vms.Except(order.Spared))
-            Pipe(_ => KillAsync(vm), failure => new NotFound(failure.Message));
+            Pipe(_ => KillAsync(vm), failure => new HypervisorFailed(failure.Message));
     }
 
     private async Task<HostWatcherMessage> KillAsync(VmName vm)
     {
         var answer = await hypervisor.StopAsync(vm, TimeSpan.Zero, CancellationToken.None);
         if (answer.Drained) return new ScanNow();
-        return new NotFound($"{answer.Vm} could not be killed: {answer.Detail}");
+        return new HypervisorFailed($"{answer.Vm} could not be killed: {answer.Detail}");
     }
 
     /// <summary>Reads the hypervisor's configuration apart from the scan, because its file system can hang for seconds.</summary>
@@ -224,11 +224,11 @@ public sealed class HostWatcherActor(
         _isDescribing = true;
 
         // After a failure, the decision loop keeps the previous descriptions, and the next tick tries again.
-        Pipe(async cancel => new Described([.. await driver.DescribeAsync(cancel)]), _ => new Described(default));
+        Pipe(async cancel => new VmDescriptionsRead([.. await driver.DescribeAsync(cancel)]), _ => new VmDescriptionsRead(default));
     }
 
     /// <summary>A VM that was migrated here is adopted only when its configuration is known to have followed.</summary>
-    private void DescribeArrivals(Found scan)
+    private void DescribeArrivals(ScanCompleted scan)
     {
         var arrived = scan.Activities
             .Where(vm => vm.Value is { CameByMigration: true, IsInert: false })
@@ -241,11 +241,11 @@ public sealed class HostWatcherActor(
     private void ReportUnhealthy(string why)
     {
         VmLog.NotAnswering(log, why);
-        quorum.Tell(new WellSaid(false, why));
-        foreach (var supervisor in _supervisors.Values) supervisor.Tell(new VmNotSeen(why));
+        quorum.Tell(new HostHealthReported(false, why));
+        foreach (var supervisor in _supervisors.Values) supervisor.Tell(new VmScanFailed(why));
     }
 
     private void AwaitNextEvent() => Pipe(
         async cancel => new HypervisorEventReceived(await hypervisor.Notices.ReadAsync(cancel)),
-        failure => new NotFound($"no more hypervisor events: {failure.Message}"));
+        failure => new HypervisorFailed($"no more hypervisor events: {failure.Message}"));
 }

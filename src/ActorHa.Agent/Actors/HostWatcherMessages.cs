@@ -12,13 +12,13 @@ public abstract record HostWatcherMessage;
 public sealed record ScanNow : HostWatcherMessage;
 
 /// <summary>The timer of the periodic scan.</summary>
-public sealed record LookTick : HostWatcherMessage;
+public sealed record ScanTick : HostWatcherMessage;
 
 /// <summary>A supervisor subscribes to the scans and events of its VM.</summary>
-public sealed record Enlist(VmName Vm, IActorRef Supervisor) : HostWatcherMessage;
+public sealed record SubscribeSupervisor(VmName Vm, IActorRef Supervisor) : HostWatcherMessage;
 
 /// <summary>A scan has found these VM processes.</summary>
-public sealed record Found(IReadOnlyList<FoundVm> Vms, Instant Asked) : HostWatcherMessage
+public sealed record ScanCompleted(IReadOnlyList<FoundVm> Vms, Instant Asked) : HostWatcherMessage
 {
     /// <summary>What the hypervisor was doing to each VM just before the scan.</summary>
     public IReadOnlyDictionary<VmName, VmActivity> Activities { get; init; } = ImmutableDictionary<VmName, VmActivity>.Empty;
@@ -28,22 +28,22 @@ public sealed record Found(IReadOnlyList<FoundVm> Vms, Instant Asked) : HostWatc
 }
 
 /// <summary>A scan has thrown an exception.</summary>
-public sealed record SearchFailed(string Why) : HostWatcherMessage;
+public sealed record ScanFailed(string Why) : HostWatcherMessage;
 
 /// <summary>The VMs as the hypervisors' own configurations describe them; default = they could not be read.</summary>
-public sealed record Described(ImmutableArray<VmDescription> Vms) : HostWatcherMessage;
+public sealed record VmDescriptionsRead(ImmutableArray<VmDescription> Vms) : HostWatcherMessage;
 
 /// <summary>The current scan has not ended in time.</summary>
-public sealed record SearchDue : HostWatcherMessage;
+public sealed record ScanOverdue : HostWatcherMessage;
 
 /// <summary>The hypervisor could not kill a VM, or its event stream has ended.</summary>
-public sealed record NotFound(string Why) : HostWatcherMessage;
+public sealed record HypervisorFailed(string Why) : HostWatcherMessage;
 
 /// <summary>The hypervisor has reported an event about a VM.</summary>
 public sealed record HypervisorEventReceived(VmNotice Notice) : HostWatcherMessage;
 
 /// <summary>This host is recorded as fenced, so every VM process must be killed at once.</summary>
-public sealed record KillEverything : HostWatcherMessage
+public sealed record KillAllVmProcesses : HostWatcherMessage
 {
     /// <summary>See <see cref="Orders.Spared"/>.</summary>
     public ImmutableSortedSet<VmName> Spared { get; init; } = [];

@@ -6,7 +6,7 @@ namespace ActorHa.Agent.Actors;
 public interface IWorkerActors
 {
     /// <summary>Distributes a new committed state, with its boots, timers, VMs and fence devices.</summary>
-    void Know(ClusterState state);
+    void UpdateState(ClusterState state);
 
     /// <summary>Says whether a majority has confirmed that the last state is the newest; false at first.</summary>
     void Confirm(bool isCurrent)
@@ -14,11 +14,11 @@ public interface IWorkerActors
     }
 
     /// <summary>Distributes the orders that follow from the committed state.</summary>
-    void Obey(Orders orders);
+    void Dispatch(Orders orders);
 
     /// <summary>Gives the watchdog's thread a new order, without blocking.</summary>
-    void Hold(WatchdogOrder order);
+    void OrderWatchdog(WatchdogOrder order);
 
     /// <summary>Takes the device stamps that limit how long the next power-off commands for this host can take effect.</summary>
-    void Stamp(MemberName host);
+    void StampPlugs(MemberName host);
 }

@@ -8,15 +8,16 @@ namespace ActorHa.Agent.Actors;
 /// <summary>
 /// Turns the heartbeats, probes and power readings of one peer into a verdict. It decides nothing.
 /// <list type="bullet">
-/// <item>Receives: <see cref="BeatHeard"/> and <see cref="PeerSighted"/> from the heartbeat router, <see cref="LifeKnown"/> from the
+/// <item>Receives: <see cref="BeatHeard"/> and <see cref="PeerSighted"/> from the heartbeat router, <see cref="BootKnown"/> from the
 /// decision loop, <see cref="PowerAnswered"/> from the peer's fencer, <see cref="ProbeAnswered"/>, a hint after a chassis trap, and a
 /// timer.</item>
 /// <item>Feeds: <see cref="PeerFailureDetector"/>.</item>
-/// <item>Sends: <see cref="PeerSaid"/> to the decision loop, <see cref="TargetSeen"/> and <see cref="PowerWanted"/> to the fencer, and
-/// probes to the peer's etcd.</item>
+/// <item>Sends: <see cref="PeerVerdictReported"/> to the decision loop, <see cref="TargetSeen"/> and <see cref="PowerReadingRequested"/> to
+/// the fencer, and probes to the peer's etcd.</item>
 /// </list>
 /// </summary>
-public sealed class NodeWatcherActor(PeerFailureDetector detector, WatcherParts parts, ILogger log) : StateMachineActor<WatchMessage>
+public sealed class NodeWatcherActor(
+    PeerFailureDetector detector, NodeWatcherDependencies parts, ILogger log) : StateMachineActor<DetectorMessage>
 {
     // The system's timers count whole milliseconds, so a shorter delay could cause a busy loop.
     private static readonly TimeSpan MinTickDelay = TimeSpan.FromMilliseconds(1);
@@ -24,20 +25,20 @@ public sealed class NodeWatcherActor(PeerFailureDetector detector, WatcherParts 
     // This time plus the 400 ms between two probes is the time for which an answer stays valid.
     private static readonly TimeSpan MaxProbeTime = TimeSpan.FromMilliseconds(800);
 
-    private readonly WatchTick _tick = new();
+    private readonly DetectorTick _tick = new();
     private Verdict _reportedVerdict = Verdict.Unheard;
 
     /// <inheritdoc/>
     protected override void PreStart() => ScheduleTick();
 
     /// <inheritdoc/>
-    protected override void Take(WatchMessage message)
+    protected override void OnMessage(DetectorMessage message)
     {
         var now = Now;
         var (requests, viewForFencer, viewForQuorum) = detector.Receive(message, now);
-        if (message is WatchTick) ScheduleTick();
-        if (requests.HasFlag(WatchAsk.Power)) AskForPower();
-        if (requests.HasFlag(WatchAsk.Probe)) BeginProbe(now);
+        if (message is DetectorTick) ScheduleTick();
+        if (requests.HasFlag(DetectorQueries.Power)) AskForPower();
+        if (requests.HasFlag(DetectorQueries.Probe)) BeginProbe(now);
         if (viewForFencer is not null) TellFencer(viewForFencer);
         if (viewForQuorum is not null) TellQuorum(viewForQuorum);
     }
@@ -52,7 +53,7 @@ public sealed class NodeWatcherActor(PeerFailureDetector detector, WatcherParts 
 
     private void AskForPower()
     {
-        if (parts.AsksPower) parts.Fencer()?.Tell(new PowerWanted(Self));
+        if (parts.AsksPower) parts.Fencer()?.Tell(new PowerReadingRequested(Self));
     }
 
     /// <summary>
@@ -70,15 +71,15 @@ public sealed class NodeWatcherActor(PeerFailureDetector detector, WatcherParts 
 
     private void TellFencer(PeerView view)
     {
-        parts.Show(view);
-        parts.Fencer()?.Tell(new Walk(new TargetSeen(view)));
+        parts.PublishView(view);
+        parts.Fencer()?.Tell(new ExecutorInput(new TargetSeen(view)));
     }
 
     private void TellQuorum(PeerView view)
     {
-        if (view.Verdict != _reportedVerdict) WatcherLog.Verdict(log, detector.Peer, view.Verdict, view.Evidence);
+        if (view.Verdict != _reportedVerdict) NodeWatcherLog.Verdict(log, detector.Peer, view.Verdict, view.Evidence);
         _reportedVerdict = view.Verdict;
-        parts.Quorum.Tell(new PeerSaid(detector.Peer, view));
+        parts.Quorum.Tell(new PeerVerdictReported(detector.Peer, view));
     }
 }
 
@@ -88,12 +89,13 @@ public sealed class NodeWatcherActor(PeerFailureDetector detector, WatcherParts 
 /// Looks up the peer's fencer; null while the peer cannot be fenced. The fencer gets every sign of life, because each one invalidates
 /// its readings and stops its first power-off command.
 /// </param>
-/// <param name="Show">Publishes each view, so that the fencer can read it without waiting for its mailbox.</param>
+/// <param name="PublishView">Publishes each view, so that the fencer can read it without waiting for its mailbox.</param>
 /// <param name="AsksPower">Whether to have the peer's power read when heartbeats are missing. Hosts do; the witness does not.</param>
 /// <param name="Probe">Asks whether another process of the peer answers.</param>
-public sealed record WatcherParts(IActorRef Quorum, Func<IActorRef?> Fencer, Action<PeerView> Show, bool AsksPower, IPeerProbe Probe);
+public sealed record NodeWatcherDependencies(
+    IActorRef Quorum, Func<IActorRef?> Fencer, Action<PeerView> PublishView, bool AsksPower, IPeerProbe Probe);
 
-internal static partial class WatcherLog
+internal static partial class NodeWatcherLog
 {
     [LoggerMessage(200, LogLevel.Information, "{Peer} is {Verdict} {Evidence}")]
     public static partial void Verdict(ILogger log, MemberName peer, Verdict verdict, string evidence);

@@ -10,14 +10,14 @@ namespace ActorHa.Agent.Actors;
 /// <summary>
 /// The decision loop. It is the only actor that decides, and the only one that appends to the journal.
 /// <list type="bullet">
-/// <item>Receives: the other actors' reports, such as <see cref="PeerSaid"/>, <see cref="FencerSaid"/> and
+/// <item>Receives: the other actors' reports, such as <see cref="PeerVerdictReported"/>, <see cref="FenceProgressReported"/> and
 /// <see cref="VmStatusReported"/>, operators' commands, the journal's answers, and a timer.</item>
 /// <item>Feeds: <see cref="DecisionEngine"/>.</item>
 /// <item>Sends: appends, reads and quorum probes to the journal, the committed state and its orders to <see cref="IWorkerActors"/>,
 /// answers to <see cref="CommandGateway"/>, and snapshots to <see cref="ClusterReadModel"/>.</item>
 /// </list>
 /// </summary>
-public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogger log) : StateMachineActor<QuorumMessage>
+public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies parts, ILogger log) : StateMachineActor<QuorumMessage>
 {
     /// <summary>
     /// This timeout allows for slow disks: with one host dead, each write waits for the witness's SD card. A dead etcd member does not
@@ -36,15 +36,15 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
     private bool _hasStoredReports;
 
     /// <inheritdoc/>
-    protected override void PreStart() => After(TimeSpan.Zero, new MindTick());
+    protected override void PreStart() => After(TimeSpan.Zero, new DecisionTick());
 
     /// <inheritdoc/>
-    protected override void Take(QuorumMessage message)
+    protected override void OnMessage(QuorumMessage message)
     {
         var now = Now;
         switch (message)
         {
-            case MindTick when CanPostponeTick(now):
+            case DecisionTick when CanPostponeTick(now):
                 ScheduleTick(message, now);
                 break;
             case VmStatusReported report:
@@ -72,13 +72,13 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
     private void RunEngine(QuorumMessage message, Instant now)
     {
         _hasStoredReports = false;
-        var effects = engine.Receive(message, now, parts.Wall(), Waited);
-        if (message is MindTick) ScheduleTick(message, now);
+        var effects = engine.Receive(message, now, parts.WallClock(), Waited);
+        if (message is DecisionTick) ScheduleTick(message, now);
         parts.Gate.Follow(engine.View.Self, engine.HasRead ? engine.State : null);
 
         // Publish before any order, because the driver that executes it asks the read model what it may do to the storage.
-        var snapshot = new Snapshot(engine.State, engine.Head, engine.Newest, engine.View, engine.Refusals, engine.ReadOnly);
-        if (effects.Any(effect => effect is Obey)) Publish(snapshot);
+        var snapshot = new DecisionSnapshot(engine.State, engine.Head, engine.Newest, engine.View, engine.Refusals, engine.ReadOnly);
+        if (effects.Any(effect => effect is OrdersChanged)) Publish(snapshot);
 
         // A long journal is read a thousand entries at a time. Their intermediate states would fill the workers' mailboxes, and the
         // last state, which is the only one that matters, would be dropped.
@@ -92,10 +92,10 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
         NoteEndOfReplay();
         ConfirmState();
         Publish(snapshot);
-        parts.Turned(Now);
+        parts.OnLoopRan(Now);
     }
 
-    private void Publish(Snapshot snapshot) => parts.ClusterReadModel.Show(snapshot, hasRead: !_isReplaying);
+    private void Publish(DecisionSnapshot snapshot) => parts.ClusterReadModel.Publish(snapshot, hasRead: !_isReplaying);
 
     /// <summary>Logs one line for all replayed entries. Logging each of them at every start would bury the new ones.</summary>
     private void NoteEndOfReplay()
@@ -132,25 +132,25 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
             case StoreCheckpoint checkpoint:
                 BeginCheckpoint(checkpoint);
                 break;
-            case SendPulse pulse:
-                Pipe(cancel => PulseAsync(pulse, cancel), failure => new PulseSettled(pulse.Sent, false, failure.Message));
+            case SendQuorumProbe pulse:
+                Pipe(cancel => PulseAsync(pulse, cancel), failure => new QuorumProbeSettled(pulse.Sent, false, failure.Message));
                 break;
             case HoldWatchdog watchdog:
-                parts.WorkerActors.Hold(watchdog.Order);
+                parts.WorkerActors.OrderWatchdog(watchdog.Order);
                 break;
-            case Obey obey:
-                parts.WorkerActors.Obey(obey.Orders);
+            case OrdersChanged obey:
+                parts.WorkerActors.Dispatch(obey.Orders);
                 break;
             case StateChanged changed:
                 DistributeState(changed);
                 break;
             case KeepSeenHead seen:
-                parts.Seen(seen.Head);
+                parts.OnNewHead(seen.Head);
                 break;
             case EntryLearned learned:
                 RememberEntry(learned);
                 break;
-            case CopyJudged verdict:
+            case SnapshotJudged verdict:
                 NoteArchivedState(verdict);
                 break;
             case RefusalsChanged changed:
@@ -168,7 +168,7 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
     private void BeginAppend(SendAppend append)
     {
         // The stamps must precede the commit, from which other members count how long our power-off commands can take effect.
-        foreach (var host in append.Stamps) parts.WorkerActors.Stamp(host);
+        foreach (var host in append.Stamps) parts.WorkerActors.StampPlugs(host);
         Pipe(cancel => AppendAsync(append, cancel), failure => new AppendSettled(AppendFate.Unknown, failure.Message));
     }
 
@@ -180,19 +180,19 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
 
     private void DistributeState(StateChanged changed)
     {
-        parts.WorkerActors.Know(changed.State);
-        parts.Seen(changed.Head);
+        parts.WorkerActors.UpdateState(changed.State);
+        parts.OnNewHead(changed.Head);
     }
 
     private void RememberEntry(EntryLearned learned)
     {
         var entry = learned.Entry;
-        parts.ClusterReadModel.Keep(entry, parts.Wall(), learned.Bytes);
+        parts.ClusterReadModel.Keep(entry, parts.WallClock(), learned.Bytes);
         if (_isReplaying) _replayedEntries++;
         else QuorumLog.Entry(log, entry.Index, entry.Who, entry.Because);
     }
 
-    private void NoteArchivedState(CopyJudged verdict)
+    private void NoteArchivedState(SnapshotJudged verdict)
     {
         QuorumLog.Copy(log, verdict.Believed ? "starts" : "does not start", verdict.Because);
         if (!verdict.Believed) parts.ClusterReadModel.Recall([]);
@@ -213,11 +213,11 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
             var other => throw new System.Diagnostics.UnreachableException($"no rule settles {other}"),
         };
 
-    private async Task<QuorumMessage> PulseAsync(SendPulse pulse, CancellationToken cancel)
+    private async Task<QuorumMessage> PulseAsync(SendQuorumProbe pulse, CancellationToken cancel)
     {
-        var outcome = await parts.Journal.PulseAsync(pulse.As, parts.Notes.Write(pulse.Sent), JournalTimeout, cancel);
-        parts.Notes.Read(outcome.Pulses);
-        return new PulseSettled(pulse.Sent, outcome.Accepted, outcome.Detail, outcome.Head)
+        var outcome = await parts.Journal.PulseAsync(pulse.As, parts.PeerAlarms.Write(pulse.Sent), JournalTimeout, cancel);
+        parts.PeerAlarms.Read(outcome.Pulses);
+        return new QuorumProbeSettled(pulse.Sent, outcome.Accepted, outcome.Detail, outcome.Head)
         {
             Pulses = outcome.Pulses.ToDictionary(member => member.Key, member => PeerAlarmExchange.SignOf(member.Value)),
             Full = outcome.Full,

@@ -8,11 +8,11 @@ namespace ActorHa.Agent.Actors;
 /// <summary>
 /// Starts, monitors, migrates and stops one VM on this host.
 /// <list type="bullet">
-/// <item>Receives: <see cref="VmOrdered"/> from the decision loop, <see cref="VmLooked"/>, <see cref="VmNotSeen"/> and
+/// <item>Receives: <see cref="VmOrdered"/> from the decision loop, <see cref="VmScanned"/>, <see cref="VmScanFailed"/> and
 /// <see cref="VmEnded"/> from the host watcher, the hypervisor's answers, and timers.</item>
 /// <item>Feeds: <see cref="VmLifecycle"/>.</item>
 /// <item>Sends: starts, stops, migration steps and replication steps to the hypervisor, <see cref="VmStatusReported"/> to the decision
-/// loop, and <see cref="Enlist"/> and <see cref="ScanNow"/> to the host watcher.</item>
+/// loop, and <see cref="SubscribeSupervisor"/> and <see cref="ScanNow"/> to the host watcher.</item>
 /// </list>
 /// </summary>
 public sealed class VmSupervisorActor(
@@ -44,14 +44,14 @@ public sealed class VmSupervisorActor(
         // 1. The subscription triggers a scan before the supervisor has started.
         // 2. VmLifecycle ignores a scan that is older than itself.
         // 3. The VM's condition stays unknown until the periodic scan, seconds later.
-        hostWatcher.Tell(new Enlist(vm, Self));
+        hostWatcher.Tell(new SubscribeSupervisor(vm, Self));
     }
 
     /// <inheritdoc/>
-    protected override void Take(VmMessage message)
+    protected override void OnMessage(VmMessage message)
     {
         if (message is VmTick && _nextSearch is not null) hostWatcher.Tell(new ScanNow());
-        if (message is VmLooked looked) message = AcceptOrSearchAgain(looked);
+        if (message is VmScanned looked) message = AcceptOrSearchAgain(looked);
 
         var now = Now;
         var disks = (hypervisor as IFollowsDisks)?.DisksOf(vm);
@@ -59,10 +59,10 @@ public sealed class VmSupervisorActor(
         {
             switch (effect)
             {
-                case SayVm report:
+                case ReportVm report:
                     Report(report);
                     break;
-                case LookForVm:
+                case ScanForVm:
                     hostWatcher.Tell(new ScanNow());
                     break;
                 case WakeVm wake:
@@ -90,7 +90,7 @@ public sealed class VmSupervisorActor(
         }
     }
 
-    private void Report(SayVm report)
+    private void Report(ReportVm report)
     {
         var seen = report.Seen;
         var line = (seen.Condition, seen.Detail, seen.Pid);
@@ -104,14 +104,14 @@ public sealed class VmSupervisorActor(
     /// A VM that ended while no agent was running has crashed, or was stopped, hibernated or migrated. Only its hypervisor knows which, so
     /// the VM waits for a complete answer. A VM that fails over to this host is not recorded as running here, and does not wait.
     /// </summary>
-    private VmMessage AcceptOrSearchAgain(VmLooked looked)
+    private VmMessage AcceptOrSearchAgain(VmScanned looked)
     {
         _nextSearch?.Cancel();
         _nextSearch = null;
         var hasEndedUnwatched = looked.Pid is null && !_hasKnownCondition && mayBeRecordedAsRunning();
         if (!hasEndedUnwatched || !looked.Activity.IsIncomplete) return looked;
         _nextSearch = After(SearchAgainAfter, new VmTick());
-        return new VmNotSeen(EndIsUnknown);
+        return new VmScanFailed(EndIsUnknown);
     }
 
     private void Migrate(MigrationOrder order)

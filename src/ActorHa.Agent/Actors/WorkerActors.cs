@@ -17,8 +17,8 @@ namespace ActorHa.Agent.Actors;
 /// <list type="bullet">
 /// <item>Receives: the committed state and its orders, as calls from <see cref="QuorumActor"/>, one at a time.</item>
 /// <item>Feeds: no state machine.</item>
-/// <item>Sends: <see cref="LifeKnown"/> to the node watchers, <see cref="FenceTarget"/>, <see cref="FenceOrdered"/> and
-/// <see cref="CheckProtection"/> to the fencers, <see cref="VmOrdered"/> to the supervisors, and <see cref="KillEverything"/> to the
+/// <item>Sends: <see cref="BootKnown"/> to the node watchers, <see cref="FenceTarget"/>, <see cref="FenceOrdered"/> and
+/// <see cref="CheckProtection"/> to the fencers, <see cref="VmOrdered"/> to the supervisors, and <see cref="KillAllVmProcesses"/> to the
 /// host watcher.</item>
 /// </list>
 /// </summary>
@@ -65,7 +65,7 @@ public sealed class WorkerActors(
         if (makeWatchdog is not null)
         {
             var log = logs.CreateLogger("watchdog");
-            _watchdog = new WatchdogThread(makeWatchdog, report => quorum.Tell(new WatchdogSaid(report)), () => clock.Now, log);
+            _watchdog = new WatchdogThread(makeWatchdog, report => quorum.Tell(new WatchdogReported(report)), () => clock.Now, log);
         }
         if (hypervisor is not null)
         {
@@ -75,10 +75,10 @@ public sealed class WorkerActors(
     }
 
     /// <inheritdoc/>
-    public void Know(ClusterState state)
+    public void UpdateState(ClusterState state)
     {
         _state = state;
-        foreach (var unused in plugs.Know(state)) _ = unused.DisposeAsync().AsTask();
+        foreach (var unused in plugs.UpdateState(state)) _ = unused.DisposeAsync().AsTask();
 
         // New actors are created first, so that they get this state too.
         AddFencers(state);
@@ -106,12 +106,12 @@ public sealed class WorkerActors(
     }
 
     /// <inheritdoc/>
-    public void Obey(Orders orders)
+    public void Dispatch(Orders orders)
     {
         foreach (var (host, fencer) in _fencers)
         {
             var order = orders.Fences.GetValueOrDefault(host);
-            fencer.Tell(new Walk(new FenceOrdered(order)));
+            fencer.Tell(new ExecutorInput(new FenceOrdered(order)));
         }
         if (orders.KillAll)
         {
@@ -122,19 +122,19 @@ public sealed class WorkerActors(
     }
 
     /// <inheritdoc/>
-    public void Hold(WatchdogOrder order) => _watchdog?.Hold(order);
+    public void OrderWatchdog(WatchdogOrder order) => _watchdog?.Hold(order);
 
     /// <summary>Ends the watchdog's thread. To be called when the actors have ended.</summary>
     public void Dispose() => _watchdog?.Dispose();
 
     /// <inheritdoc/>
-    public void Stamp(MemberName host) => plugs.Stamp(host);
+    public void StampPlugs(MemberName host) => plugs.Stamp(host);
 
     private void KillAllVms(Orders orders)
     {
         // Withdraw all orders first. Otherwise a start that waits for a silent hypervisor would run as soon as that answers.
         foreach (var supervisor in _supervisors.Values) supervisor.Tell(new VmOrdered(VmOrder.Watch(Epoch.None)));
-        _hostWatcher?.Tell(new KillEverything { Spared = orders.Spared });
+        _hostWatcher?.Tell(new KillAllVmProcesses { Spared = orders.Spared });
     }
 
     private void AddFencers(ClusterState state)
@@ -155,14 +155,14 @@ public sealed class WorkerActors(
     private void UpdateFailureDetection(ClusterState state)
     {
         traps.Know(state.Config, _watchers);
-        heartbeats.Know(state.Config.Timers, peer => state.Host(peer).Joined);
-        router.Know(state.Config.Timers);
-        foreach (var (peer, watcher) in _watchers) watcher.Tell(LifeKnown.Of(state, peer));
+        heartbeats.Update(state.Config.Timers, peer => state.Host(peer).Joined);
+        router.UpdateTimers(state.Config.Timers);
+        foreach (var (peer, watcher) in _watchers) watcher.Tell(BootKnown.Of(state, peer));
     }
 
     private void UpdateFencers(ClusterState state)
     {
-        foreach (var (host, fencer) in _fencers) fencer.Tell(new Walk(FenceTarget.Of(state, host)));
+        foreach (var (host, fencer) in _fencers) fencer.Tell(new ExecutorInput(FenceTarget.Of(state, host)));
 
         // In observe mode, a check may not test whether the device's user has the right to switch the power.
         var hasProtectionBegun = _wasObserving && !state.IsObserving;
@@ -231,10 +231,10 @@ public sealed class WorkerActors(
         var started = clock.Now;
         foreach (var peer in _peers)
         {
-            var parts = new WatcherParts(
+            var parts = new NodeWatcherDependencies(
                 Quorum,
                 Fencer: () => _fencers.GetValueOrDefault(peer),
-                Show: view => _newestViews[peer] = view,
+                PublishView: view => _newestViews[peer] = view,
                 AsksPower: who.IsHost,
                 probe);
             var detector = new PeerFailureDetector(peer, s.Config.Hosts.ContainsKey(peer), s.Config.Timers, started);

@@ -27,7 +27,7 @@ public sealed class ApiModule : IAsyncDisposable
         _agent = agent;
         var (who, model) = (agent.Who, agent.ReadModel);
         var page = Status =
-            new StatusPage(who, model, () => heartbeats.Thread.Counters, _ => agent.Alarms.For(AlarmTargets.Status), history.Status)
+            new StatusBuilder(who, model, () => heartbeats.Thread.Counters, _ => agent.Alarms.For(AlarmTargets.Status), history.Status)
             {
                 WhyExcluded = agent.Parts.WhyExcluded,
                 WhyNobodyAnswers = () => monitors.Certificates.WhyNobodyAnswers,
@@ -38,30 +38,30 @@ public sealed class ApiModule : IAsyncDisposable
             };
         _server = new ApiServer(agent.Settings.ApiSocket, who.Cluster, page, model, agent.Commands, agent.Logs, history.Queries)
         {
-            Give = cluster.Forwarder.GiveAsync,
+            IssueCommand = cluster.Forwarder.IssueAsync,
             AskHistory = history.Forwarder.AnswerAsync,
         };
-        notifications.BeginWith(() => page.Page().Situation?.Text);
-        _server.Show(ApiContract.Site, cluster.Members.GatherAsync);
-        _server.Show(ApiContract.Forecast, forecasts.AnswerAsync);
+        notifications.BeginWith(() => page.Build().Situation?.Text);
+        _server.MapGet(ApiContract.Site, cluster.Members.GatherAsync);
+        _server.MapGet(ApiContract.Forecast, forecasts.AnswerAsync);
         guests.Map(_server, page);
         ConfigRoutes.Map(_server, model, history.Queries);
         SecretRoutes.Map(_server, model);
         Observing.ObserveRoutes.Map(_server, agent, cluster.Members.GatherAsync);
         Fencing.FenceProbeRoute.Map(_server, agent);
         Procedures.ProcedureModule.Register(agent, _server);
-        _server.Take<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);
-        var requests = new HookRequests(agent.Parts.Hypervisor as IFollowsOperations, agent.Commands.DecideAsync, TimeProvider.System)
+        _server.MapPost<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);
+        var requests = new HookRequestHandler(agent.Parts.Hypervisor as IFollowsOperations, agent.Commands.DecideAsync, TimeProvider.System)
         {
             IsQuorate = () => model.Now?.View.Quorate == true,
         };
-        _server.Take<HookRequestCommand>(ApiContract.HookRequest, requests.AnswerAsync);
-        _server.Take<FencePeerCommand>(ApiContract.FencePeer, c => vms.Storage.AnswerAsync(agent.Parts.Hypervisor as IUsesStorage, c));
-        _server.Take<EvacuateCommand>(ApiContract.HostEvacuate, command => GracefulStop.EvacuateAsync(agent, command.Operator));
+        _server.MapPost<HookRequestCommand>(ApiContract.HookRequest, requests.AnswerAsync);
+        _server.MapPost<FencePeerCommand>(ApiContract.FencePeer, c => vms.Storage.AnswerAsync(agent.Parts.Hypervisor as IUsesStorage, c));
+        _server.MapPost<EvacuateCommand>(ApiContract.HostEvacuate, command => GracefulStop.EvacuateAsync(agent, command.Operator));
     }
 
     /// <summary>Makes this member's status.</summary>
-    public StatusPage Status { get; }
+    public StatusBuilder Status { get; }
 
     /// <summary>Listens. If the socket cannot be created because its disk is full or read-only, the agent runs without an API.</summary>
     public async Task StartAsync()
@@ -70,7 +70,7 @@ public sealed class ApiModule : IAsyncDisposable
         {
             await _server.StartAsync();
         }
-        catch (Exception e) when (WriteErrors.IsSaidBy(e))
+        catch (Exception e) when (WriteErrors.IsDiskUnwritable(e))
         {
             AgentLog.Unheard(_agent.Logs.CreateLogger("agent"), _agent.Settings.ApiSocket, e.Message);
         }

@@ -24,7 +24,7 @@ public sealed class ApiServer : IAsyncDisposable
     public ApiServer(
         string socket,
         string cluster,
-        StatusPage page,
+        StatusBuilder page,
         ClusterReadModel readModel,
         CommandGateway gateway,
         ILoggerFactory logs,
@@ -40,7 +40,7 @@ public sealed class ApiServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(k =>
         {
             k.ListenUnixSocket(socket);
-            k.Limits.MaxRequestBodySize = RequestBody.MostHeardOut;
+            k.Limits.MaxRequestBodySize = RequestBody.MaxDrainedBytes;
         });
         _app = builder.Build();
         var log = logs.CreateLogger("interface");
@@ -63,9 +63,9 @@ public sealed class ApiServer : IAsyncDisposable
     /// <summary>Issues a command from inside the agent, as if its body had been posted to this path.</summary>
     internal Task<CommandResult> IssueAsync(string path, object body) => _commandHandlers[path](body);
 
-    private void Map(string cluster, StatusPage page, ClusterReadModel readModel, CommandGateway gateway, HistoryQueryService history)
+    private void Map(string cluster, StatusBuilder page, ClusterReadModel readModel, CommandGateway gateway, HistoryQueryService history)
     {
-        _app.MapGet(ApiContract.Status, () => Json(page.Page()));
+        _app.MapGet(ApiContract.Status, () => Json(page.Build()));
         HistoryRoute.Map(_app, query => AskHistory?.Invoke(query) ?? Task.FromResult(HistoryRoute.Answer(query, history, readModel)));
         _app.MapGet(ApiContract.Config, () => readModel.Now is { } now
             ? Json(new ConfigDto(now.State.ConfigNumber, now.State.ConfigSha256, now.State.ConfigText))
@@ -73,50 +73,50 @@ public sealed class ApiServer : IAsyncDisposable
         _app.MapGet($"{ApiContract.FenceConfirm}/{{host}}", (string host) => ConfirmationStatusMapper.Of(host, readModel) is { } dto
             ? Json(dto)
             : Problem(StatusCodes.Status404NotFound, $"there is no host {host}"));
-        Show(ApiContract.StandbyPlan, query => Task.FromResult(CommandPreview.OfStandby(readModel, new($"{query["host"]}"))));
+        MapGet(ApiContract.StandbyPlan, query => Task.FromResult(CommandPreview.OfStandby(readModel, new($"{query["host"]}"))));
         var parser = new CommandParser(cluster);
         foreach (var (path, type) in parser.Routes)
         {
-            Take(ApiContract.Preview + path, type, body => Task.FromResult(CommandPreview.Of(readModel, parser.Convert(path, body))));
+            MapPost(ApiContract.Preview + path, type, body => Task.FromResult(CommandPreview.Of(readModel, parser.Convert(path, body))));
             _commandHandlers[path] = body =>
             {
                 var command = parser.Convert(path, body);
                 if (command is DrillWatchdog && VoteMissing(page) is { } refusal) return Task.FromResult(refusal);
-                if (Give is not { } give) return gateway.IssueAsync(command);
+                if (IssueCommand is not { } give) return gateway.IssueAsync(command);
                 return give(path, JsonSerializer.Serialize(body, type, ApiContract.Json), command);
             };
-            Take(path, type, _commandHandlers[path]);
+            MapPost(path, type, _commandHandlers[path]);
         }
     }
 
     /// <summary>The rules see only heartbeats. A drill that costs the quorum would have the other hosts' watchdogs reset them.</summary>
-    private static CommandResult? VoteMissing(StatusPage page) =>
-        page.Page().Alarms.FirstOrDefault(alarm => AlarmKinds.Named(alarm.Name) == AlarmKind.EtcdSilent) is { } silent
+    private static CommandResult? VoteMissing(StatusBuilder page) =>
+        page.Build().Alarms.FirstOrDefault(alarm => AlarmKinds.Named(alarm.Name) == AlarmKind.EtcdSilent) is { } silent
             ? new(false, $"{silent.Because}, and the quorum could be lost while the host reboots")
             : null;
 
     /// <summary>Issues a command that may have to be forwarded to another member. If null, every command is decided here.</summary>
-    public Func<string, string, Command, Task<CommandResult>>? Give { get; set; }
+    public Func<string, string, Command, Task<CommandResult>>? IssueCommand { get; set; }
 
     /// <summary>Answers a history query that may have to be forwarded. If null, every query is answered here.</summary>
     public Func<HistoryQuery, Task<HistoryDto>>? AskHistory { get; set; }
 
     /// <summary>Adds a GET route. Call it before <see cref="StartAsync"/>.</summary>
-    public void Show<T>(string path, Func<Task<T>> look) => _app.MapGet(path, async () => Json(await look()));
+    public void MapGet<T>(string path, Func<Task<T>> look) => _app.MapGet(path, async () => Json(await look()));
 
     /// <summary>Adds a GET route with query parameters. A null result gives status 404.</summary>
-    public void Show<T>(string path, Func<IQueryCollection, Task<T?>> look) where T : class =>
+    public void MapGet<T>(string path, Func<IQueryCollection, Task<T?>> look) where T : class =>
         _app.MapGet(path, async (HttpRequest request) =>
         await look(request.Query) is { } found ? Json(found) : Problem(StatusCodes.Status404NotFound, $"{path} has no such entry"));
 
     /// <summary>Adds a POST route for a command. Call it before <see cref="StartAsync"/>.</summary>
-    public void Take<TBody>(string path, Func<TBody, Task<CommandResult>> order) => Take<TBody, CommandResult>(path, order);
+    public void MapPost<TBody>(string path, Func<TBody, Task<CommandResult>> order) => MapPost<TBody, CommandResult>(path, order);
 
     /// <summary>Adds a POST route with its own type of answer.</summary>
-    public void Take<TBody, TAnswer>(string path, Func<TBody, Task<TAnswer>> order) =>
-        Take(path, typeof(TBody), body => order((TBody)body));
+    public void MapPost<TBody, TAnswer>(string path, Func<TBody, Task<TAnswer>> order) =>
+        MapPost(path, typeof(TBody), body => order((TBody)body));
 
-    private void Take<T>(string path, Type type, Func<object, Task<T>> order) => _app.MapPost(path, async (HttpRequest request) =>
+    private void MapPost<T>(string path, Type type, Func<object, Task<T>> order) => _app.MapPost(path, async (HttpRequest request) =>
     {
         if (!request.HasJsonContentType()) return Problem(StatusCodes.Status415UnsupportedMediaType, "a command is application/json");
         try

@@ -115,7 +115,7 @@ public sealed class CommandParser
             AllowOldDisks = Vms(c.AllowOldDisks),
             Release = Vms(c.Release),
             KeepStopped = Vms(c.KeepStopped),
-            FromBackup = [.. (c.SavedGuests ?? []).Select(SavedGuests.Restore)],
+            FromBackup = [.. (c.SavedGuests ?? []).Select(BackupGuestMapper.Restore)],
         };
 
         static List<VmName> Vms(IReadOnlyList<string>? names) => [.. (names ?? []).Select(vm => new VmName(vm ?? ""))];

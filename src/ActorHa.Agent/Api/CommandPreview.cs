@@ -24,7 +24,7 @@ internal static class CommandPreview
     {
         var decision = CommandDecider.Decide(state, view, command);
         if (decision.IsForAnotherMember) return new(true, $"Another member will decide this: {decision.Because}");
-        return new(decision.Acts, decision.Because + Outlook.Of(state, view, decision));
+        return new(decision.Acts, decision.Because + CommandConsequences.Of(state, view, decision));
     }
 
     /// <summary>The moves that a standby would cause; null if there is no such host.</summary>

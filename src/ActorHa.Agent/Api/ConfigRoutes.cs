@@ -18,9 +18,9 @@ public static class ConfigRoutes
     /// <summary>Adds the routes.</summary>
     public static void Map(ApiServer server, ClusterReadModel readModel, HistoryQueryService history)
     {
-        server.Show(ApiContract.ConfigEffective, _ => Task.FromResult(readModel.Now is { } now ? Effective(now.State) : null));
-        server.Show(ApiContract.ConfigGuests, _ => Task.FromResult(readModel.Now is { } now ? SavedGuests.Of(now.State) : null));
-        server.Show(ApiContract.ConfigOrigin, query => BlockingWork.RunAsync(() =>
+        server.MapGet(ApiContract.ConfigEffective, _ => Task.FromResult(readModel.Now is { } now ? Effective(now.State) : null));
+        server.MapGet(ApiContract.ConfigGuests, _ => Task.FromResult(readModel.Now is { } now ? BackupGuestMapper.Of(now.State) : null));
+        server.MapGet(ApiContract.ConfigOrigin, query => BlockingWork.RunAsync(() =>
         {
             if (!long.TryParse(query["number"], CultureInfo.InvariantCulture, out var number)) return null;
             return Origin(readModel, history, new(number, $"{query["sha256"]}"), $"{query["place"]}");
@@ -41,7 +41,7 @@ public static class ConfigRoutes
     }
 
     /// <summary>See <see cref="ApiContract.ConfigOrigin"/>; null = not known here.</summary>
-    public static ConfigDto? Origin(ClusterReadModel readModel, HistoryQueryService history, ConfigMark mark, string place)
+    public static ConfigDto? Origin(ClusterReadModel readModel, HistoryQueryService history, ConfigVersionHeader mark, string place)
     {
         var query = new HistoryQuery(MaxSearched) { Kinds = [nameof(ConfigurationApplied)], NeedsTexts = true };
         var entries = history.Find(query).Entries.Where(found => !found.IsLost);

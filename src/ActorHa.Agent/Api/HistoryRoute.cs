@@ -44,14 +44,14 @@ internal static class HistoryRoute
         return new HistoryDto([.. answer.Entries.Select(Entry)], head.Index, next, answer.More, answer.Missing, question.Chooses);
     }
 
-    private static HistoryEntryDto Entry(FoundEntry found)
+    private static HistoryEntryDto Entry(HistoryMatch found)
     {
         var e = found.Entry;
         return new(
             e.Index, e.When, e.Who.Value, e.Command, e.Because, e.Evidence, [.. e.Events.Select(Print)], found.Learned, found.IsLost)
         {
             Drill = e.Events.Select(DrillResultOf).FirstOrDefault(result => result is not null),
-            Step = HistorySteps.Of(e.Events),
+            Step = HistoryStepMapper.Of(e.Events),
         };
     }
 

@@ -8,7 +8,7 @@ namespace ActorHa.Agent.Api;
 public static class RefusalAlarms
 {
     /// <summary>One alarm for each refusal that has a runbook.</summary>
-    public static IEnumerable<AlarmDto> Of(Snapshot now, ClusterReadModel readModel)
+    public static IEnumerable<AlarmDto> Of(DecisionSnapshot now, ClusterReadModel readModel)
     {
         foreach (var refusal in now.Refusals)
         {
@@ -18,12 +18,12 @@ public static class RefusalAlarms
     }
 
     /// <summary>Whether a refusal only reports the absence of a host that an operator has taken down.</summary>
-    private static bool IsOfPlannedWork(Snapshot now, Refusal refusal, ClusterReadModel readModel) =>
+    private static bool IsOfPlannedWork(DecisionSnapshot now, Refusal refusal, ClusterReadModel readModel) =>
         refusal.Kind is AlarmKind.NoTolerance or AlarmKind.NothingToRecover or AlarmKind.AgentSilent or AlarmKind.SetMayStrike
         && new HostOutage(now.State, now.View, readModel, new(refusal.Subject)).IsPlanned;
 
     /// <summary>Says how much longer a rejoined host must wait before it gets VMs.</summary>
-    private static string TimeLeft(Snapshot now, Refusal refusal)
+    private static string TimeLeft(DecisionSnapshot now, Refusal refusal)
     {
         if (refusal.Kind != AlarmKind.SetMayStrike) return "";
         if (now.State.Host(new(refusal.Subject)) is not { IsClosed: false, OpenSwitches: [.., var newest] }) return "";

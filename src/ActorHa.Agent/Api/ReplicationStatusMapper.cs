@@ -17,7 +17,7 @@ public sealed class ReplicationStatusMapper(ClusterState s, View v, Func<MemberN
         var config = s.Config.Vms[name];
         var loss = s.Config.Hosts.Keys.Where(host => config.MayRunOn(host) && r.ReportOf(s, host)?.Use >= ReplicaUse.Move)
             .Min(host => snapshotOn(host, name)?.LossAt(r.EndIn(s)?.At ?? v.Wall));
-        var problem = ReplicaHosts.WhyNoFailover(s, config, r);
+        var problem = ZfsReplicaHosts.WhyNoFailover(s, config, r);
         var kept =
             from host in r.Hosts
             from copy in host.Value.Kept

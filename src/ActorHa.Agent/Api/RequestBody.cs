@@ -9,7 +9,7 @@ namespace ActorHa.Agent.Api;
 internal static class RequestBody
 {
     /// <summary>Beyond this size, the server closes the connection without reading on.</summary>
-    public const int MostHeardOut = 64 << 20;
+    public const int MaxDrainedBytes = 64 << 20;
 
     private const int MaxBytes = 1 << 20;
 
@@ -26,7 +26,7 @@ internal static class RequestBody
         return kept.Length <= MaxBytes ? kept : throw new BadHttpRequestException("too large", StatusCodes.Status413PayloadTooLarge);
     }
 
-    /// <summary>The message for a refused request. Kestrel's own would name <see cref="MostHeardOut"/> as the limit.</summary>
+    /// <summary>The message for a refused request. Kestrel's own would name <see cref="MaxDrainedBytes"/> as the limit.</summary>
     public static string Why(BadHttpRequestException refusal) => refusal.StatusCode == StatusCodes.Status413PayloadTooLarge
         ? $"a request may have {MaxBytes} bytes at most"
         : refusal.Message;

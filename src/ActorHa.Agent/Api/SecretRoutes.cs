@@ -9,8 +9,8 @@ internal static class SecretRoutes
 {
     public static void Map(ApiServer server, ClusterReadModel model)
     {
-        server.Show(ApiContract.Secrets, () => Task.FromResult(Of(model.Confirmed ?? ClusterState.Empty)));
-        server.Show(ApiContract.DashboardUsers, () => Task.FromResult(
+        server.MapGet(ApiContract.Secrets, () => Task.FromResult(Of(model.Confirmed ?? ClusterState.Empty)));
+        server.MapGet(ApiContract.DashboardUsers, () => Task.FromResult(
             (model.Now?.State.Users ?? []).ToDictionary(user => user.Name, user => $"{user.Role}".ToLowerInvariant())));
     }
 

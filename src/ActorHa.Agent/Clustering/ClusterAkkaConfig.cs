@@ -14,7 +14,7 @@ namespace ActorHa.Agent.Clustering;
 internal static class ClusterAkkaConfig
 {
     /// <summary>Prefix of the role that says which boot of a host this is, by the journal.</summary>
-    public const string LifeRole = "life-";
+    public const string IncarnationRole = "life-";
 
     /// <summary>Prefix of the role that says which agent process this is.</summary>
     public const string RunRole = "run-";
@@ -72,7 +72,7 @@ internal static class ClusterAkkaConfig
         Environment.SetEnvironmentVariable("io.netty.allocator.type", "unpooled");
         var listen = settings.Listen;
         var role = settings.IsHost ? "host" : "witness";
-        string[] roles = [role, $"{NameRole}{settings.Self}", $"{RunRole}{settings.Run}", $"{LifeRole}{incarnation.Number}"];
+        string[] roles = [role, $"{NameRole}{settings.Self}", $"{RunRole}{settings.Run}", $"{IncarnationRole}{incarnation.Number}"];
         var ours = ConfigurationFactory.ParseString($$"""
             akka {
               loggers = ["{{typeof(AkkaLog).AssemblyQualifiedName}}"]

@@ -8,7 +8,8 @@ namespace ActorHa.Agent.Clustering;
 
 /// <summary>Joins a session to the management cluster, or finds that no member is left in its generation.</summary>
 internal sealed class ClusterJoiner(
-    ClusterSystemSettings settings, ClusterSession session, ClusterTrust trust, GenerationRegistry registry, ClusterStateReporter reporter)
+    ClusterSystemSettings settings, ClusterSession session, ClusterTrust trust, ClusterGenerationRegistry registry,
+    ClusterStateReporter reporter)
 {
     private const int FastAttempts = 20;
     private static readonly TimeSpan FastRetry = TimeSpan.FromMilliseconds(500);
@@ -23,19 +24,19 @@ internal sealed class ClusterJoiner(
     /// </summary>
     public async Task<(string? Why, ClusterGeneration? Next)> EnterAsync(ClusterGeneration place, TimeSpan pulse, CancellationToken stop)
     {
-        if (place.Founder) session.Found();
+        if (place.Founder) session.FormCluster();
         for (var tries = 0; !session.IsIn; tries++)
         {
             if (session.Ended.IsCompleted) return (await session.Ended, null);
             if (!place.Founder)
             {
-                var reached = await AskAsync(place.Line, stop);
-                var step = await LookAsync(place.Line, pulse, reached, stop);
-                if (step == GenerationStep.Follow) return ("a new management cluster was formed in the meantime", null);
-                if (step == GenerationStep.Begin)
+                var reached = await AskAsync(place.Number, stop);
+                var step = await LookAsync(place.Number, pulse, reached, stop);
+                if (step == ClusterJoinStep.Follow) return ("a new management cluster was formed in the meantime", null);
+                if (step == ClusterJoinStep.Begin)
                     return (
-                        $"no member is left in management cluster {place.Line}",
-                            await registry.BeginAsync(place.Line, place.Line + 1, stop));
+                        $"no member is left in management cluster {place.Number}",
+                            await registry.BeginAsync(place.Number, place.Number + 1, stop));
             }
             await Task.WhenAny(session.Ended, Task.Delay(tries < FastAttempts ? FastRetry : SlowRetry, stop));
             stop.ThrowIfCancellationRequested();
@@ -48,19 +49,19 @@ internal sealed class ClusterJoiner(
     {
         var tried = await TlsProbe.TryAllAsync(trust, settings.Peers, stop);
         var reachable = tried.Where(t => t.Value.Length == 0).Select(t => t.Key).ToHashSet();
-        if (reachable.Count > 0 && !reachable.SetEquals(_asked)) session.Ask(reachable);
+        if (reachable.Count > 0 && !reachable.SetEquals(_asked)) session.RequestJoin(reachable);
         _asked = reachable;
         var why = reachable.Count > 0 ? $"not accepted yet by {string.Join(", ", reachable.Order())}" : "no member is reachable";
-        if (!session.IsIn) reporter.Say(new ClusterSystemState(generation, why, tried.ToImmutableSortedDictionary()));
+        if (!session.IsIn) reporter.Report(new ClusterSystemState(generation, why, tried.ToImmutableSortedDictionary()));
         return reachable;
     }
 
-    private async Task<GenerationStep> LookAsync(long generation, TimeSpan pulse, IReadOnlySet<MemberName> reached, CancellationToken stop)
+    private async Task<ClusterJoinStep> LookAsync(long generation, TimeSpan pulse, IReadOnlySet<MemberName> reached, CancellationToken stop)
     {
-        if (await registry.ReadAsync(stop) is not { } now || session.IsIn) return GenerationStep.Ask;
+        if (await registry.ReadAsync(stop) is not { } now || session.IsIn) return ClusterJoinStep.Ask;
         var (first, at) = _first ??= (now, Stopwatch.GetTimestamp());
         // After this time, every running member has written two quorum probes.
         var watched = Stopwatch.GetElapsedTime(at) > pulse * 2 + FastRetry;
-        return GenerationRules.Next(settings.Self, generation, first, now, watched, reached);
+        return ClusterFormationRules.Next(settings.Self, generation, first, now, watched, reached);
     }
 }

@@ -31,7 +31,7 @@ internal sealed class ClusterSession : IAsyncDisposable
         IReadOnlyCollection<IClusterService> services,
         ILogger log)
     {
-        (_settings, Line) = (settings, generation);
+        (_settings, Generation) = (settings, generation);
         CertificateValidationCallback isMember = (shown, _, _, _, _) => trust.WhyNot(shown, settings.Members) is null;
         _actors = ActorSystems.Start(
             ClusterAkkaConfig.NameOf(generation),
@@ -52,7 +52,7 @@ internal sealed class ClusterSession : IAsyncDisposable
     }
 
     /// <summary>The generation of the management cluster.</summary>
-    public long Line { get; }
+    public long Generation { get; }
 
     /// <summary>Completes with the reason when the session can no longer be used.</summary>
     public Task<string> Ended => _ended.Task;
@@ -75,10 +75,10 @@ internal sealed class ClusterSession : IAsyncDisposable
         _cluster.State.Unreachable.Select(m => (m.UniqueAddress, ClusterPeer.Of(m.Roles)));
 
     /// <summary>Forms a new cluster with this member as its first node.</summary>
-    public void Found() => _cluster.Join(_cluster.SelfAddress);
+    public void FormCluster() => _cluster.Join(_cluster.SelfAddress);
 
     /// <summary>Sends join requests. The list must not include this member, which could otherwise form a second cluster.</summary>
-    public void Ask(IEnumerable<MemberName> members) => _cluster.JoinSeedNodes([.. members.Select(m => AddressOf(m)!)]);
+    public void RequestJoin(IEnumerable<MemberName> members) => _cluster.JoinSeedNodes([.. members.Select(m => AddressOf(m)!)]);
 
     /// <summary>Removes a session that has ended from the cluster.</summary>
     public void Down(UniqueAddress member) => _cluster.Down(member.Address);
@@ -104,13 +104,13 @@ internal sealed class ClusterSession : IAsyncDisposable
         _cluster.RegisterOnMemberRemoved(() => _ended.TrySetResult("the others have removed this member"));
         _actors.ActorOf(Props.Create(() => new QuarantineListener(_ended)), "ear");
         var room = new ClusterContext(_actors, _cluster, _settings.Self, AddressOf);
-        foreach (var service in services) service.MoveIn(room);
+        foreach (var service in services) service.StartActors(room);
     }
 
     private Address? AddressOf(MemberName member)
     {
         if (member == _settings.Self) return _cluster.SelfAddress;
-        return _settings.Peers.TryGetValue(member, out IPEndPoint? at) ? ClusterAkkaConfig.AddressOf(Line, at) : null;
+        return _settings.Peers.TryGetValue(member, out IPEndPoint? at) ? ClusterAkkaConfig.AddressOf(Generation, at) : null;
     }
 
     /// <summary>Ends the session when the others have quarantined it, as after it was downed during a stall.</summary>

@@ -16,8 +16,8 @@ public sealed class ClusterSystemHost : IAsyncDisposable
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
     private readonly ClusterSystemSettings _settings;
-    private readonly GenerationRegistry _registry;
-    private readonly Func<Snapshot?> _known;
+    private readonly ClusterGenerationRegistry _registry;
+    private readonly Func<DecisionSnapshot?> _known;
     private readonly IReadOnlyCollection<IClusterService> _services;
     private readonly ClusterStateReporter _reporter;
     private readonly CancellationTokenSource _stop = new();
@@ -33,12 +33,12 @@ public sealed class ClusterSystemHost : IAsyncDisposable
     public ClusterSystemHost(
         ClusterSystemSettings settings,
         ISiteRegister register,
-        Func<Snapshot?> known,
+        Func<DecisionSnapshot?> known,
         IReadOnlyCollection<IClusterService> services,
         ILogger log)
     {
         (_settings, _known, _services) = (settings, known, services);
-        _registry = new GenerationRegistry(settings.Self, register);
+        _registry = new ClusterGenerationRegistry(settings.Self, register);
         _reporter = new ClusterStateReporter(settings.Self, log);
     }
 
@@ -49,7 +49,8 @@ public sealed class ClusterSystemHost : IAsyncDisposable
     public void Start()
     {
         if (_settings.Tls is { } files) _sessions = Task.Run(() => RunAsync(files));
-        else _reporter.Say(ClusterSystemState.Out("members authenticate with the certificates in member.etcd, and none are configured"));
+        else _reporter.Report(
+            ClusterSystemState.NotJoined("members authenticate with the certificates in member.etcd, and none are configured"));
     }
 
     /// <summary>Leaves the cluster within a few seconds, and starts no further session.</summary>
@@ -84,7 +85,7 @@ public sealed class ClusterSystemHost : IAsyncDisposable
             catch (Exception e) // No failure of Akka or of a cluster service may end the agent.
             {
                 next = null;
-                _reporter.Say(ClusterSystemState.Out($"it cannot be started: {e.GetBaseException().Message}"));
+                _reporter.Report(ClusterSystemState.NotJoined($"it cannot be started: {e.GetBaseException().Message}"));
             }
             // The pause prevents a busy loop, because the same cause may end the next session at once.
             if (next is null) await Task.WhenAny(Task.Delay(RestartDelay, _stop.Token));
@@ -98,24 +99,25 @@ public sealed class ClusterSystemHost : IAsyncDisposable
         if (certificates is null) return Wait(bad);
         using var held = certificates;
         if (_known() is not { } known) return Wait("waiting for the journal");
-        if (DowningPolicy.LifeOf(known.State, known.View) is not { } boot) return Wait("waiting for this agent's start to be recorded");
+        if (DowningPolicy.IncarnationOf(known.State, known.View) is not { } boot)
+            return Wait("waiting for this agent's start to be recorded");
         var place = begun ?? await _registry.FindAsync(_stop.Token);
         if (place is null) return Wait("waiting for etcd, where the members find each other");
         if (WhyNotListen() is { } taken) return Wait(taken);
         ClusterGeneration? next = null;
         try
         {
-            await using var session = new ClusterSession(_settings, certificates.Trust, place.Line, boot, _services, _reporter.Log);
+            await using var session = new ClusterSession(_settings, certificates.Trust, place.Number, boot, _services, _reporter.Log);
             var joiner = new ClusterJoiner(_settings, session, certificates.Trust, _registry, _reporter);
             (var why, next) = await joiner.EnterAsync(place, known.State.Config.Timers.Pulse, _stop.Token);
             why ??= await new MembershipMonitor(_settings, session, certificates, _registry, _known, _reporter).UntilOverAsync(_stop.Token);
-            _reporter.Say(ClusterSystemState.Out(why));
+            _reporter.Report(ClusterSystemState.NotJoined(why));
             if (_isLeaving || certificates.WhyOver() is not null) await session.LeaveAsync();
         }
         finally
         {
             var isKilled = _stop.IsCancellationRequested && !_isLeaving;
-            if (next is null && !isKilled) await _registry.SayAsync(SiteClaim.None, CancellationToken.None);
+            if (next is null && !isKilled) await _registry.ClaimAsync(SiteClaim.None, CancellationToken.None);
         }
         return next;
     }
@@ -137,7 +139,7 @@ public sealed class ClusterSystemHost : IAsyncDisposable
 
     private ClusterGeneration? Wait(string because)
     {
-        _reporter.Say(ClusterSystemState.Out(because));
+        _reporter.Report(ClusterSystemState.NotJoined(because));
         return null;
     }
 }

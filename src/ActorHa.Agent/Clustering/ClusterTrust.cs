@@ -41,7 +41,7 @@ public sealed class ClusterTrust : IDisposable
     {
         if (shown is null) return "no certificate";
         if (!members.Any(m => Names(shown, m))) return $"a certificate of {shown.GetNameInfo(X509NameType.SimpleName, forIssuer: false)}";
-        using var chain = new X509Chain { ChainPolicy = AuthorityFile.Trust(_authorities) };
+        using var chain = new X509Chain { ChainPolicy = CaCertificateFile.Trust(_authorities) };
         if (chain.Build(shown)) return null;
         if (DateTime.Now > shown.NotAfter) return $"a certificate that expired on {shown.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm}Z";
         if (DateTime.Now < shown.NotBefore)

@@ -8,10 +8,10 @@ using Akka.Actor;
 namespace ActorHa.Agent.Clustering;
 
 /// <summary>Asks a member for a ticket with which to forward a command.</summary>
-public sealed record TicketRequested;
+public sealed record ForwardingTicketRequested;
 
 /// <summary>Permits one forwarded command within the next few seconds.</summary>
-public sealed record Turn(string Ticket);
+public sealed record ForwardingTicket(string Ticket);
 
 /// <summary>A command as it was received at another member's socket.</summary>
 public sealed record CommandForwarded(string Ticket, string Path, string Json);
@@ -71,12 +71,12 @@ public sealed class CommandForwarder(
     /// <inheritdoc/>
     public IEnumerable<ClusterMessageType> Messages =>
     [
-        ClusterMessageType.Of<TicketRequested>("turn-asked/1"), ClusterMessageType.Of<Turn>("turn/1"),
+        ClusterMessageType.Of<ForwardingTicketRequested>("turn-asked/1"), ClusterMessageType.Of<ForwardingTicket>("turn/1"),
         ClusterMessageType.Of<CommandForwarded>("order/1"), ClusterMessageType.Of<CommandDecided>("order-decided/1"),
     ];
 
     /// <inheritdoc/>
-    public void MoveIn(ClusterContext context)
+    public void StartActors(ClusterContext context)
     {
         context.Actors.ActorOf(Props.Create(() => new Responder(this)), Name);
         _context = context;
@@ -84,7 +84,7 @@ public sealed class CommandForwarder(
 
     /// <summary>Has a command decided on this member, or else on one that can carry it out.</summary>
     /// <exception cref="TimeoutException">The outcome is unknown: the command may have been executed.</exception>
-    public async Task<CommandResult> GiveAsync(string path, string json, Command command)
+    public async Task<CommandResult> IssueAsync(string path, string json, Command command)
     {
         var here = await gateway.DecideAsync(command);
         var own = CommandGateway.ResultOf(here);
@@ -110,7 +110,8 @@ public sealed class CommandForwarder(
         if (away.Length > 0) return (member, null, away);
         try
         {
-            return (member, (await _context!.Find(member, Name)!.Ask<Turn>(new TicketRequested(), TicketTimeout)).Ticket, "");
+            return (member, (await _context!.Find(member, Name)!.Ask<ForwardingTicket>(new ForwardingTicketRequested(), TicketTimeout))
+                .Ticket, "");
         }
         catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
         {
@@ -156,7 +157,7 @@ public sealed class CommandForwarder(
 
         public Responder(CommandForwarder forwarder)
         {
-            Receive<TicketRequested>(_ => Sender.Tell(new Turn(IssueTicket())));
+            Receive<ForwardingTicketRequested>(_ => Sender.Tell(new ForwardingTicket(IssueTicket())));
             Receive<CommandForwarded>(forwarded =>
             {
                 var isInTime = _tickets.Remove(forwarded.Ticket, out var given) && Stopwatch.GetElapsedTime(given) < TicketLifetime;

@@ -5,15 +5,15 @@ namespace ActorHa.Agent.Clustering;
 /// <summary>Identifies one session of a member in the management cluster.</summary>
 /// <param name="Member">The member.</param>
 /// <param name="Run">Its agent process.</param>
-/// <param name="Life">The boot that it is in; <see cref="Incarnation.None"/> for a witness, which joins nothing.</param>
-public sealed record ClusterPeer(MemberName Member, AgentRun Run, Incarnation Life)
+/// <param name="Boot">The boot that it is in; <see cref="Incarnation.None"/> for a witness, which joins nothing.</param>
+public sealed record ClusterPeer(MemberName Member, AgentRun Run, Incarnation Boot)
 {
     /// <summary>Parses the Akka roles that <see cref="ClusterAkkaConfig"/> assigns.</summary>
     public static ClusterPeer Of(IEnumerable<string> roles)
     {
         var all = roles.ToList();
         string ValueOf(string prefix) => all.Find(r => r.StartsWith(prefix, StringComparison.Ordinal))?[prefix.Length..] ?? "";
-        _ = long.TryParse(ValueOf(ClusterAkkaConfig.LifeRole), out var incarnation);
+        _ = long.TryParse(ValueOf(ClusterAkkaConfig.IncarnationRole), out var incarnation);
         return new(new(ValueOf(ClusterAkkaConfig.NameRole)), new(ValueOf(ClusterAkkaConfig.RunRole)), new(incarnation));
     }
 }
@@ -31,7 +31,7 @@ public static class DowningPolicy
     private static readonly TimeSpan HasRead = TimeSpan.FromSeconds(15);
 
     /// <summary>This member's incarnation; null while the journal does not know this agent yet.</summary>
-    public static Incarnation? LifeOf(ClusterState s, View v)
+    public static Incarnation? IncarnationOf(ClusterState s, View v)
     {
         if (s.Agents.GetValueOrDefault(v.Self) != v.Run) return null;
         if (!v.IsHost) return Incarnation.None;
@@ -46,8 +46,8 @@ public static class DowningPolicy
     /// <param name="silent">How long it has been unreachable.</param>
     public static string? WhyOver(ClusterState s, View v, ClusterPeer peer, TimeSpan silent)
     {
-        if (peer.Life > Incarnation.None && s.IsOver(peer.Member, peer.Life))
-            return $"the journal shows that its boot {peer.Life} has ended";
+        if (peer.Boot > Incarnation.None && s.IsOver(peer.Member, peer.Boot))
+            return $"the journal shows that its boot {peer.Boot} has ended";
         // A member without quorum may be the one that is cut off.
         if (!v.Quorate) return null;
         if (silent >= HasRead && s.Agents.TryGetValue(peer.Member, out var run) && run != peer.Run) return "its agent was restarted";

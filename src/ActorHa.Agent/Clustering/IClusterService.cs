@@ -25,7 +25,7 @@ public interface IClusterService
     /// Starts the service's actors. It is called once in each session, before the join and outside any actor. An exception ends the
     /// session.
     /// </summary>
-    void MoveIn(ClusterContext context);
+    void StartActors(ClusterContext context);
 }
 
 /// <summary>

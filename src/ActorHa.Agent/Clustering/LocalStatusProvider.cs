@@ -13,7 +13,7 @@ namespace ActorHa.Agent.Clustering;
 /// <param name="known">Returns the decision loop's state.</param>
 /// <param name="store">The metrics of this member's etcd.</param>
 /// <param name="certificate">Its certificate's file; null = it has none.</param>
-public sealed class LocalStatusProvider(string version, Func<Snapshot?> known, IStoreFigures store, string? certificate)
+public sealed class LocalStatusProvider(string version, Func<DecisionSnapshot?> known, IStoreFigures store, string? certificate)
 {
     private readonly long _began = Stopwatch.GetTimestamp();
 
@@ -33,7 +33,7 @@ public sealed class LocalStatusProvider(string version, Func<Snapshot?> known, I
     public string? Dashboard { get; set; }
 
     /// <summary>Builds the current report.</summary>
-    public OwnWordDto Say()
+    public OwnWordDto Report()
     {
         var runs = (long)Stopwatch.GetElapsedTime(_began).TotalMilliseconds;
         var etcd = store.Now is { } s ? new StoreDto(s.Version, s.Leads, Round(s.Sync), Round(s.SlowSync), s.Bytes) : null;

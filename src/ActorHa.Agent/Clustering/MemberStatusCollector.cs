@@ -16,7 +16,8 @@ public sealed record StatusRequested;
 /// <param name="site">Returns the management cluster's state.</param>
 /// <param name="hasCertificate">A member without a certificate never joins, and raises no alarm for that.</param>
 public sealed class MemberStatusCollector(
-    MemberName self, LocalStatusProvider own, Func<Snapshot?> known, Func<ClusterSystemState> site, bool hasCertificate) : IClusterService
+    MemberName self, LocalStatusProvider own, Func<DecisionSnapshot?> known, Func<ClusterSystemState> site,
+    bool hasCertificate) : IClusterService
 {
     private const string Name = "word";
 
@@ -31,7 +32,7 @@ public sealed class MemberStatusCollector(
         [ClusterMessageType.Of<StatusRequested>("word-asked/1"), ClusterMessageType.Of<OwnWordDto>("word/1")];
 
     /// <inheritdoc/>
-    public void MoveIn(ClusterContext context)
+    public void StartActors(ClusterContext context)
     {
         context.Actors.ActorOf(Props.Create(() => new Responder(own)), Name);
         _context = context;
@@ -70,7 +71,7 @@ public sealed class MemberStatusCollector(
 
     private async Task<MemberWordDto> AskAsync(MemberName member, ClusterSystemState now, ClusterState state)
     {
-        if (member == self) return Reported(member, own.Say());
+        if (member == self) return Reported(member, own.Report());
         var version = state.Agents.TryGetValue(member, out var run) ? $"{run.Version}" : "";
         MemberWordDto None(string why) => new(member.Value, version, why);
         if (IsOld(state, member)) return None($"version {version} does not send status reports");
@@ -91,6 +92,6 @@ public sealed class MemberStatusCollector(
 
     private sealed class Responder : ReceiveActor
     {
-        public Responder(LocalStatusProvider own) => Receive<StatusRequested>(_ => Sender.Tell(own.Say()));
+        public Responder(LocalStatusProvider own) => Receive<StatusRequested>(_ => Sender.Tell(own.Report()));
     }
 }

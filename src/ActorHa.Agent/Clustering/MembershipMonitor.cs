@@ -15,8 +15,8 @@ internal sealed class MembershipMonitor(
     ClusterSystemSettings settings,
     ClusterSession session,
     ClusterCertificates certificates,
-    GenerationRegistry registry,
-    Func<Snapshot?> known,
+    ClusterGenerationRegistry registry,
+    Func<DecisionSnapshot?> known,
     ClusterStateReporter reporter)
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
@@ -42,10 +42,10 @@ internal sealed class MembershipMonitor(
                 var there = session.Reached;
                 DownTheDead([.. session.Unreachable]);
                 ProbeUnreachable(there, over.Token);
-                reporter.Say(
+                reporter.Report(
                     new ClusterSystemState(
-                        session.Line, "", settings.Peers.Keys.ToImmutableSortedDictionary(p => p, p => WhyAway(there, p))));
-                if (await CompareAsync(new SiteClaim(session.Line, there.Count), stop) is { } newer) return newer;
+                        session.Generation, "", settings.Peers.Keys.ToImmutableSortedDictionary(p => p, p => WhyAway(there, p))));
+                if (await CompareAsync(new SiteClaim(session.Generation, there.Count), stop) is { } newer) return newer;
                 await Task.WhenAny(session.Ended, Task.Delay(CheckInterval, stop));
                 if (stop.IsCancellationRequested) return "the agent stops";
                 if (session.Ended.IsCompleted) return await session.Ended;
@@ -98,13 +98,14 @@ internal sealed class MembershipMonitor(
     /// <summary>Updates this member's claim in the register, and checks periodically for a newer generation.</summary>
     private async Task<string?> CompareAsync(SiteClaim claim, CancellationToken stop)
     {
-        if (claim != _recordedClaim && await registry.SayAsync(claim, stop)) _recordedClaim = claim;
+        if (claim != _recordedClaim && await registry.ClaimAsync(claim, stop)) _recordedClaim = claim;
         if (_compared != 0 && Stopwatch.GetElapsedTime(_compared) < RegisterInterval) return null;
         _compared = Stopwatch.GetTimestamp();
         if (await registry.ReadAsync(stop) is not { } now) return null;
-        if (now.Line > session.Line) return $"management cluster {now.Line} was formed in the meantime";
+        if (now.Line > session.Generation) return $"management cluster {now.Line} was formed in the meantime";
         // etcd was restored from a backup. The running cluster stays, and registers its generation again.
-        if (now.Line < session.Line && await registry.BeginAsync(now.Line, session.Line, stop) is not null) _recordedClaim = null;
+        if (now.Line < session.Generation && await registry.BeginAsync(now.Line, session.Generation, stop) is not null)
+            _recordedClaim = null;
         return null;
     }
 }

@@ -46,7 +46,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
     public AgentHost(
         MemberSettings settings,
         MemberIdentity who,
-        AgentParts parts,
+        AgentDrivers parts,
         ILoggerFactory logs,
         ISystemdNotifier systemd,
         IHostApplicationLifetime process)
@@ -129,13 +129,13 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
     {
         var started = MonotonicClock.System.Now;
         var detector = new StallDetector(StuckAfter);
-        var allowance = new StartupAllowance(new ProcessorWait().SinceLastCall);
+        var allowance = new StartupStallAllowance(new CpuWaitMeter().SinceLastCall);
         return PeriodicLoop.RunAsync(TimeSpan.FromSeconds(1), TimeProvider.System, Check, _stop.Token, atOnce: false);
 
         void Check()
         {
             var uptime = MonotonicClock.System.Now - started;
-            var age = allowance.Stalled(uptime, _heartbeats.Router.MindAge);
+            var age = allowance.Stalled(uptime, _heartbeats.Router.DecisionLoopAge);
             if (age < StuckAfter) _systemd.Notify(new ServiceState("WATCHDOG=1"));
             if (!detector.IsStuck(age) || uptime <= StuckAfter * 2) return;
             // The log may be what the decision loop is blocked on.

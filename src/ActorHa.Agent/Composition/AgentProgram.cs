@@ -18,7 +18,7 @@ public static class AgentProgram
     /// <summary>
     /// Runs until SIGTERM or SIGINT. Exit codes: 0 stopped, 2 bad file or arguments, 3 cannot run here, 70 internal failure, 71 stalled.
     /// </summary>
-    public static async Task<int> RunAsync(string[] args, Func<MemberSettings, ILoggerFactory, AgentParts> build)
+    public static async Task<int> RunAsync(string[] args, Func<MemberSettings, ILoggerFactory, AgentDrivers> build)
     {
         if (args is not ["--config", var file])
         {
@@ -30,7 +30,7 @@ public static class AgentProgram
         try
         {
             var settings = MemberSettingsReader.Load(file).Whole();
-            using var hostLock = HostLock.Take(settings.StateDir);
+            using var hostLock = SingleAgentLock.Take(settings.StateDir);
             var sleep = SleepCheck.Look();
             var isHost = settings.Role == MemberRole.Host;
             var run = AgentRun.Of(Readers.Today, Guid.NewGuid().ToString("N")[..12]);
@@ -51,7 +51,7 @@ public static class AgentProgram
             foreach (var error in e.Errors) Console.Error.WriteLine(PlainText.Of(error.ToString()));
             return 2;
         }
-        catch (Exception e) when (e is HostLockException or IOException or InvalidDataException or UnauthorizedAccessException
+        catch (Exception e) when (e is SingleAgentLockException or IOException or InvalidDataException or UnauthorizedAccessException
             or FormatException or System.Net.Sockets.SocketException or CryptographicException or ArgumentException)
         {
             Console.Error.WriteLine($"actorha-agent: {PlainText.Of(e.Message)}");
@@ -59,7 +59,7 @@ public static class AgentProgram
         }
     }
 
-    private static IHost Build(MemberSettings settings, MemberIdentity who, Func<MemberSettings, ILoggerFactory, AgentParts> build)
+    private static IHost Build(MemberSettings settings, MemberIdentity who, Func<MemberSettings, ILoggerFactory, AgentDrivers> build)
     {
         // The default builder would search and watch the working directory, which is "/" for a service, for appsettings.json.
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -68,8 +68,8 @@ public static class AgentProgram
             .AddFilter("Microsoft", LogLevel.Warning)
             // RunAsync prints a failure to start in one line.
             .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None)
-            .AddConsole(o => o.FormatterName = LineFormatter.Called)
-            .AddConsoleFormatter<LineFormatter, ConsoleFormatterOptions>();
+            .AddConsole(o => o.FormatterName = LogLineFormatter.FormatterName)
+            .AddConsoleFormatter<LogLineFormatter, ConsoleFormatterOptions>();
         var systemd = new SystemdNotifier();
         builder.Services.AddSingleton<ISystemdNotifier>(systemd);
         // systemd is detected by its notification socket, because the parent process may be a wrapper or a container.

@@ -37,7 +37,8 @@ internal sealed class GracefulStop(AgentContext agent, ClusterSystemHost cluster
         var answer = await IssueAsync(shutdown ? new LeaveHost("system") : new AnnounceStop(AwayWithin, "system"));
         var log = agent.Logs.CreateLogger("agent");
         AgentLog.Leaving(log, answer.Because);
-        if (shutdown) await new HandOver(Owned, agent.Parts.Hypervisor, ExtendTimeout, TimeProvider.System).RunAsync(answer.Accepted);
+        if (shutdown)
+            await new ShutdownHandover(Owned, agent.Parts.Hypervisor, ExtendTimeout, TimeProvider.System).RunAsync(answer.Accepted);
         await WhileAsync(() => IsMigrating, MigrationsWithin);
         await cluster.LeaveAsync();
         // The watchdog is disarmed before the thread that feeds it ends. Without quorum it stays armed.

@@ -33,7 +33,7 @@ internal sealed class DashboardCommands(AgentContext agent, CommandForwarder for
             return await guests.AskAsync(new(action.Host), new(action.Vm, user)) is { } why ? new(false, why) : new(true, "");
         var (path, body) = RequestOf(action, user);
         return Refusal(action)
-            ?? await forwarder.GiveAsync(path, JsonSerializer.Serialize(body, ApiContract.Json), _parser.Convert(path, body));
+            ?? await forwarder.IssueAsync(path, JsonSerializer.Serialize(body, ApiContract.Json), _parser.Convert(path, body));
     }
 
     /// <summary>Refuses a start with which the operator would vouch for data that the cluster cannot check.</summary>

@@ -14,7 +14,7 @@ namespace ActorHa.Agent.Dashboard;
 
 /// <summary>Gives the dashboard what the decision loop has published. Only a command reaches that loop.</summary>
 internal sealed class DashboardSource(
-    AgentContext agent, StatusPage status, ForecastModule forecasts, HistoryForwarder history, MemberStatusCollector members,
+    AgentContext agent, StatusBuilder status, ForecastModule forecasts, HistoryForwarder history, MemberStatusCollector members,
     DashboardCommands commands) : IDashboardSource
 {
     private static readonly TimeSpan AskMembersAgain = TimeSpan.FromSeconds(3);
@@ -30,11 +30,11 @@ internal sealed class DashboardSource(
 
     public Task<CommandResult> ActAsync(DashboardAction action, string user) => commands.GiveAsync(action, user);
 
-    public ClusterPicture Picture()
+    public DashboardSnapshot Picture()
     {
         AskMembers();
         var now = agent.ReadModel.Now;
-        var (page, state) = (status.Page() with { Site = _site }, now?.State ?? ClusterState.Empty);
+        var (page, state) = (status.Build() with { Site = _site }, now?.State ?? ClusterState.Empty);
         return new(page, forecasts.Of(_site))
         {
             Config = state.Config,

@@ -10,7 +10,7 @@ namespace ActorHa.Agent.Fencing;
 /// <param name="secrets">This member's passwords.</param>
 /// <param name="plugs">The devices that use them.</param>
 /// <param name="checkAgain">Has fencing checked at once.</param>
-public sealed class FenceFileMonitor(Host host, SecretStore secrets, FencePlugs plugs, Action checkAgain)
+public sealed class FenceFileMonitor(LocalMachine host, SecretStore secrets, FencePlugs plugs, Action checkAgain)
 {
     private List<string> _missing = [];
 

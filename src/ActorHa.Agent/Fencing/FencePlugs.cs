@@ -7,13 +7,13 @@ using ActorHa.Ports;
 namespace ActorHa.Agent.Fencing;
 
 /// <summary>Makes the device of a plug, or says why it cannot.</summary>
-public delegate IFenceDevice MakeDevice(string name, DeviceConfig device, string plug);
+public delegate IFenceDevice FenceDeviceFactory(string name, DeviceConfig device, string plug);
 
 /// <summary>
 /// The fence devices of all hosts, by the newest configuration. A host has fence levels, which are tried in order. A level has one or
 /// more plugs that must all be off, so its result is the worst result of its plugs.
 /// </summary>
-public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
+public sealed class FencePlugs(FenceDeviceFactory make) : IAsyncDisposable
 {
     private readonly Lock _lock = new();
 
@@ -33,7 +33,7 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
     public bool AreUsed => Volatile.Read(ref _state).Config.MayFence(Self);
 
     /// <summary>Applies a new state, and updates the devices if the configuration has changed. Returns those no longer used.</summary>
-    public IReadOnlyList<IFenceDevice> Know(ClusterState s)
+    public IReadOnlyList<IFenceDevice> UpdateState(ClusterState s)
     {
         lock (_lock)
         {
@@ -83,7 +83,7 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
     }
 
     /// <summary>Powers all plugs of a level off, with the stamps taken before the journal permitted it.</summary>
-    public async Task<SetDone> OffAsync(MemberName host, int level, TimeSpan timeout, CancellationToken cancel)
+    public async Task<PowerCommandEnded> OffAsync(MemberName host, int level, TimeSpan timeout, CancellationToken cancel)
     {
         var plugs = Plugs(host, level);
         var stamps = _stamps.GetValueOrDefault((host, level)) ?? [];
@@ -95,7 +95,7 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
     /// Powers all plugs of the host on, those of the given level last, and returns that level's answer. A level that was tried without a
     /// proof may still have cut the power.
     /// </summary>
-    public async Task<SetDone> OnAsync(MemberName host, int level, TimeSpan timeout, CancellationToken cancel)
+    public async Task<PowerCommandEnded> OnAsync(MemberName host, int level, TimeSpan timeout, CancellationToken cancel)
     {
         var asked = Plugs(host, level);
         var others = _levels.GetValueOrDefault(host, []).SelectMany(l => l).Except(asked);
@@ -237,10 +237,10 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
         _ => check,
     };
 
-    private static SetDone CombinedAnswer(SwitchAnswer[] answers)
+    private static PowerCommandEnded CombinedAnswer(SwitchAnswer[] answers)
     {
         var detail = string.Join("; ", answers.Select(a => a.Detail));
-        return new SetDone(
+        return new PowerCommandEnded(
             Answered: answers.All(a => a.Result != SwitchResult.Unanswered),
             Refused: answers.Length == 0 || answers.Any(a => a.Result is SwitchResult.Refused or SwitchResult.NotSent),
             answers.Length == 0 ? "no fence device" : detail);

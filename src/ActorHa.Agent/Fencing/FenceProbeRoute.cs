@@ -8,7 +8,7 @@ namespace ActorHa.Agent.Fencing;
 /// <summary>The API of <c>actorha fence probe</c>.</summary>
 internal static class FenceProbeRoute
 {
-    public static void Map(ApiServer server, AgentContext agent) => server.Show<FenceProbeDto>(ApiContract.FenceProbe, async query =>
+    public static void Map(ApiServer server, AgentContext agent) => server.MapGet<FenceProbeDto>(ApiContract.FenceProbe, async query =>
     {
         var (state, host) = (agent.ReadModel.Now?.State ?? ClusterState.Empty, new MemberName($"{query["host"]}"));
         if (!state.Config.Hosts.ContainsKey(host)) throw new BadCommandException($"there is no host {PlainText.Short(host.Value)}");

@@ -19,7 +19,7 @@ public sealed class FencingModule : IAsyncDisposable
         if (agent.Settings.Traps is { } listen) agent.Jobs.Add("chassis traps", stop => Traps.RunAsync(listen, stop));
         if (agent.Who.IsHost) WatchSleep(agent);
         if (agent.Parts.Secrets is not { } secrets) return;
-        var files = new FenceFileMonitor(Host.This, secrets, Plugs, () => OnDevicesChanged());
+        var files = new FenceFileMonitor(LocalMachine.This, secrets, Plugs, () => OnDevicesChanged());
         Task LookAsync() => files.LookAsync(agent.ReadModel.Now?.State.Config ?? ClusterConfig.None);
         agent.Jobs.Add("fence files", stop => PeriodicLoop.RunAsync(LookAtFiles, TimeProvider.System, LookAsync, stop, atOnce: false));
     }
@@ -44,7 +44,7 @@ public sealed class FencingModule : IAsyncDisposable
         void Look()
         {
             var now = SleepCheck.Look() is { CanSleep: true } sleep ? sleep.Detail : "";
-            if (now != said) agent.Commands.Tell(new SleepSaid(now));
+            if (now != said) agent.Commands.Tell(new SleepAbilityReported(now));
             said = now;
         }
     }

@@ -29,7 +29,7 @@ public sealed class WatchdogController(
     private WatchdogReport _live = WatchdogReport.Closed;
 
     /// <summary>Performs one step, and returns the device's state after it.</summary>
-    public WatchdogReport Turn()
+    public WatchdogReport Step()
     {
         var o = order();
         try

@@ -60,7 +60,7 @@ public sealed class WatchdogThread : IDisposable
         {
             try
             {
-                var report = _controller.Turn();
+                var report = _controller.Step();
                 if (report != reported)
                 {
                     reported = report;

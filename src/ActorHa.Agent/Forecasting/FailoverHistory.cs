@@ -9,7 +9,7 @@ namespace ActorHa.Agent.Forecasting;
 public sealed class FailoverHistory(Func<HistoryQuery, HistoryAnswer> find)
 {
     /// <summary>How many proofs are looked at.</summary>
-    public const int Most = 20;
+    public const int MaxFailovers = 20;
 
     /// <summary>A request is a few entries before its proof; 200 VMs need 400 after it.</summary>
     private const int Before = 50, After = 950;
@@ -23,7 +23,7 @@ public sealed class FailoverHistory(Func<HistoryQuery, HistoryAnswer> find)
     private (long Position, ILookup<VmName, TimeSpan> Times) _starts = (0, FailoverTimes.StartsIn([]));
 
     /// <summary>The failovers, newest first.</summary>
-    public IReadOnlyList<PastFailover> Newest(Snapshot now)
+    public IReadOnlyList<PastFailover> Newest(DecisionSnapshot now)
     {
         lock (_lock)
         {
@@ -33,7 +33,7 @@ public sealed class FailoverHistory(Func<HistoryQuery, HistoryAnswer> find)
     }
 
     /// <summary>How long the newest starts have taken.</summary>
-    public ILookup<VmName, TimeSpan> Starts(Snapshot now)
+    public ILookup<VmName, TimeSpan> Starts(DecisionSnapshot now)
     {
         lock (_lock)
         {
@@ -47,7 +47,7 @@ public sealed class FailoverHistory(Func<HistoryQuery, HistoryAnswer> find)
     {
         List<PastFailover> failovers = [];
         Dictionary<long, PastFailover?> finished = [];
-        foreach (var proof in find(new(Most) { Kinds = [nameof(HostFenced)] }).Entries.Select(found => found.Entry).Reverse())
+        foreach (var proof in find(new(MaxFailovers) { Kinds = [nameof(HostFenced)] }).Entries.Select(found => found.Entry).Reverse())
         {
             var position = HistoryQuery.PositionOf(proof);
             if (_finished.TryGetValue(position, out var failover))

@@ -18,7 +18,7 @@ public sealed class GuestAddRunner(GuestAddApi api, TimeSpan timeout)
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
         deadline.CancelAfter(timeout);
         var session = new UnattendedOperatorSession(api, operatorName, deadline.Token);
-        var import = Task.Run(() => new AddGuests(session).RunAsync(keys), deadline.Token);
+        var import = Task.Run(() => new AddGuestsOperation(session).RunAsync(keys), deadline.Token);
         try
         {
             if (await import.WaitAsync(deadline.Token) == ConfigChangeOutcome.Done) return null;

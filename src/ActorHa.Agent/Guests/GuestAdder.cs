@@ -26,7 +26,7 @@ public sealed class GuestAdder(MemberName self, Func<GuestAddRequested, Task<str
         [ClusterMessageType.Of<GuestAddRequested>("guest-add-requested/1"), ClusterMessageType.Of<GuestAddAnswered>("guest-add/1")];
 
     /// <inheritdoc/>
-    public void MoveIn(ClusterContext context)
+    public void StartActors(ClusterContext context)
     {
         context.Actors.ActorOf(Props.Create(() => new Responder(this)), Name);
         _cluster = context;

@@ -31,7 +31,7 @@ public sealed class GuestFileForwarder(MemberName self, Func<string, GuestFilesD
         [ClusterMessageType.Of<GuestFilesRequested>("guest-files-requested/1"), ClusterMessageType.Of<GuestFilesDto>("guest-files/1")];
 
     /// <inheritdoc/>
-    public void MoveIn(ClusterContext context)
+    public void StartActors(ClusterContext context)
     {
         context.Actors.ActorOf(Props.Create(() => new Responder(this)), Name);
         _cluster = context;

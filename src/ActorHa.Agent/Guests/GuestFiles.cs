@@ -24,7 +24,7 @@ public sealed class GuestFiles(string proxmox, string libvirt)
         {
             return guest.Driver switch
             {
-                _ when ProxmoxKind.Of(guest.Driver) is { } kind => OfProxmox(kind, guest.Id),
+                _ when ProxmoxGuestKind.Of(guest.Driver) is { } kind => OfProxmox(kind, guest.Id),
                 "libvirt" when File.Exists(Path.Combine(libvirt, $"{guest.Id}.xml")) => From(libvirt, [$"{guest.Id}.xml"]),
                 "libvirt" => Refused("it has no persistent definition: run virsh define for it first"),
                 _ => Refused("it is a QEMU process without a hypervisor: describe it with actorha config edit"),
@@ -36,7 +36,7 @@ public sealed class GuestFiles(string proxmox, string libvirt)
         }
     }
 
-    private GuestFilesDto OfProxmox(ProxmoxKind kind, string id)
+    private GuestFilesDto OfProxmox(ProxmoxGuestKind kind, string id)
     {
         var vm = Directory.EnumerateDirectories(Path.Combine(proxmox, "nodes"))
             .Select(node => $"nodes/{Path.GetFileName(node)}/{kind.Folder}/{id}.conf").FirstOrDefault(Exists);

@@ -60,7 +60,7 @@ public static class GuestListMapper
     private static HostGuest AsGuest(ClusterState s, VmName vm)
     {
         var config = s.Config.Vms[vm];
-        if (ProxmoxKind.Of(config.Driver) is not null)
+        if (ProxmoxGuestKind.Of(config.Driver) is not null)
             return new(config.Driver, config.Definition, vm.Value) { Identity = VmIdentity.Of(s, vm) ?? "" };
         var domain = config.Driver == "libvirt" ? LibvirtDomain.Read(config.Definition, out _) : null;
         var name = domain?.Name is [_, ..] own ? own.Replace("{vm}", vm.Value, StringComparison.Ordinal) : vm.Value;

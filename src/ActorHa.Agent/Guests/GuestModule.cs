@@ -48,18 +48,18 @@ public sealed class GuestModule
     public GuestAdder Adder { get; }
 
     /// <summary>Adds the routes.</summary>
-    public void Map(ApiServer server, StatusPage status)
+    public void Map(ApiServer server, StatusBuilder status)
     {
-        server.Show(ApiContract.Guests, ListAsync);
-        server.Show(ApiContract.GuestFiles, async query => await FilesAsync(new($"{query["host"]}"), $"{query["key"]}"));
-        _runner = new GuestAddRunner(new(Config, () => status.Page(), ListAsync, FilesAsync, ApplyAsync), AddWithin);
+        server.MapGet(ApiContract.Guests, ListAsync);
+        server.MapGet(ApiContract.GuestFiles, async query => await FilesAsync(new($"{query["host"]}"), $"{query["key"]}"));
+        _runner = new GuestAddRunner(new(Config, () => status.Build(), ListAsync, FilesAsync, ApplyAsync), AddWithin);
 
         Task<CommandResult> ApplyAsync(ApplyConfigCommand command) => server.IssueAsync(ApiContract.ConfigApply, command);
 
         async Task<GuestListDto> ListAsync()
         {
             var forecast = await _forecasts.AnswerAsync();
-            return _agent.ReadModel.Now is { } now ? GuestListMapper.Of(now.State, status.Page().Vms, forecast) : new([]);
+            return _agent.ReadModel.Now is { } now ? GuestListMapper.Of(now.State, status.Build().Vms, forecast) : new([]);
         }
     }
 

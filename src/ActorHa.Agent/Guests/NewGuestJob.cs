@@ -10,7 +10,8 @@ namespace ActorHa.Agent.Guests;
 /// <param name="time">The clock.</param>
 /// <param name="log">Log.</param>
 public sealed partial class NewGuestJob(
-    Func<Snapshot?> known, Func<IReadOnlyList<string>, string, CancellationToken, Task<string?>> add, TimeProvider time, ILogger log)
+    Func<DecisionSnapshot?> known, Func<IReadOnlyList<string>, string, CancellationToken, Task<string?>> add, TimeProvider time,
+    ILogger log)
 {
     /// <summary>Limits the memory and the time that one import takes.</summary>
     private const int MaxAtOnce = 100;

@@ -18,7 +18,7 @@ namespace ActorHa.Agent.Health;
 /// <param name="tell">Sends findings to the decision loop.</param>
 /// <param name="log">For resumes.</param>
 public sealed partial class HealthJob(
-    ClusterReadModel readModel, GuestStateMonitor guests, IChecksGuests? hypervisor, Action<GuestsSaid> tell, ILogger log)
+    ClusterReadModel readModel, GuestStateMonitor guests, IChecksGuests? hypervisor, Action<GuestHealthReported> tell, ILogger log)
 {
     private static readonly TimeSpan ResumeTimeout = TimeSpan.FromSeconds(10);
 
@@ -36,7 +36,7 @@ public sealed partial class HealthJob(
         var monitor = new HealthMonitor();
         // Bounded by the monitor's limit of open probes, and by the drivers' limit of notices.
         var inbox = new ConcurrentQueue<Action>();
-        using var probes = new Probes(hypervisor);
+        using var probes = new HealthProbeRunner(hypervisor);
         guests.Heard += Hear;
         try
         {

@@ -34,10 +34,10 @@ public sealed class HeartbeatModule : IDisposable
                 ? agent.Parts.WhyExcluded() is null
                 : MonotonicClock.System.Now - _started > MembershipWithin,
         };
-        var links = new LinkJob(agent, Thread, _peers);
+        var links = new NetworkLinkJob(agent, Thread, _peers);
         agent.Jobs.Add("links", links.RunAsync);
         agent.Alarms.Add(() => links.Alarms, AlarmTargets.People | AlarmTargets.Log | AlarmTargets.Peers);
-        agent.OnTurn += Router.Turned;
+        agent.OnTurn += Router.NoteLoopRan;
         agent.Alarms.Add(() => HeartbeatAlarms.OfKeys(who.Name, Thread.OtherKeys), AlarmTargets.People | AlarmTargets.Log);
         agent.Alarms.Add(() => HeartbeatAlarms.OfLate(Thread.Counters));
     }

@@ -16,13 +16,14 @@ public sealed class HeartbeatRouter(
     private long _lastRunTicks;
 
     /// <summary>Notes that the decision loop has just run.</summary>
-    public void Turned(Instant at) => Volatile.Write(ref _lastRunTicks, at.Ticks);
+    public void NoteLoopRan(Instant at) => Volatile.Write(ref _lastRunTicks, at.Ticks);
 
     /// <summary>The time since the decision loop last ran; the maximum value before its first run.</summary>
-    public TimeSpan MindAge => Volatile.Read(ref _lastRunTicks) is var at and not 0 ? clock.Now - new Instant(at) : TimeSpan.MaxValue;
+    public TimeSpan DecisionLoopAge =>
+        Volatile.Read(ref _lastRunTicks) is var at and not 0 ? clock.Now - new Instant(at) : TimeSpan.MaxValue;
 
     /// <summary>Sets the age at which a peer's decision loop counts as stalled. Any thread may call it.</summary>
-    public void Know(Timers timers) => Volatile.Write(ref _stallTimeoutMs, WireIds.Milliseconds(timers.MindTimeout));
+    public void UpdateTimers(Timers timers) => Volatile.Write(ref _stallTimeoutMs, WireIds.Milliseconds(timers.MindTimeout));
 
     /// <summary>Sets each peer's node watcher.</summary>
     public void Connect(IEnumerable<(MemberName Peer, IActorRef Watcher)> watchers) =>
@@ -31,7 +32,7 @@ public sealed class HeartbeatRouter(
     /// <inheritdoc/>
     public void Fill(ref Beat beat)
     {
-        beat.MindAgeMs = WireIds.Milliseconds(MindAge);
+        beat.DecisionLoopAgeMs = WireIds.Milliseconds(DecisionLoopAge);
         if (readModel.Now is { } now) beat.Say(now.State, now.View, now.Newest);
         else beat.SayNothingYet();
     }

@@ -30,7 +30,7 @@ public sealed class HeartbeatThread : IDisposable
     private volatile BeatCodec _codec;
     private BeatReceiver? _receiver;
     private HeartbeatPeer[] _peers = [];
-    private PeerSlot[] _slots = [];
+    private PeerHeartbeatSlot[] _slots = [];
     private Thread[] _threads = [];
     private long _sent, _late, _sendFailures, _heard;
     private long _intervalTicks;
@@ -86,7 +86,7 @@ public sealed class HeartbeatThread : IDisposable
         Enum.GetValues<BeatRefusal>().Where(why => RefusedFor(why) > 0).ToDictionary(why => why, RefusedFor));
 
     /// <summary>The peers whose heartbeats are signed with another key.</summary>
-    public IReadOnlyList<MemberName> OtherKeys => [.. _peers.Where((_, i) => _slots[i].IsDoubted(_clock.Now)).Select(p => p.Name)];
+    public IReadOnlyList<MemberName> OtherKeys => [.. _peers.Where((_, i) => _slots[i].UsesOtherKey(_clock.Now)).Select(p => p.Name)];
 
     /// <summary>Starts both threads. It may be called only once.</summary>
     /// <exception cref="ArgumentException">A peer's name cannot be encoded, or is our own.</exception>
@@ -96,7 +96,7 @@ public sealed class HeartbeatThread : IDisposable
         if (_threads.Length > 0) throw new InvalidOperationException("the heartbeat has been started already");
         if (peers.Any(p => p.Name == _options.Self)) throw new ArgumentException("a member cannot be its own peer", nameof(peers));
         _peers = [.. peers];
-        _slots = [.. peers.Select(p => new PeerSlot(WireName.Of(p.Name)))];
+        _slots = [.. peers.Select(p => new PeerHeartbeatSlot(WireName.Of(p.Name)))];
         _receiver = new BeatReceiver(_options.Self, [.. peers.Select(p => p.Name)]);
         var addresses = peers.Select(p => InSocketFamily(p.Address).Serialize()).ToArray();
         var first = NewBeat();
@@ -117,7 +117,7 @@ public sealed class HeartbeatThread : IDisposable
     /// Applies the journal's heartbeat interval (10 ms or more), its stall timeout, and each peer's newest incarnation. Heartbeats of
     /// older incarnations are refused. An incarnation may decrease after a restore. Any thread may call this after the start.
     /// </summary>
-    public void Know(Timers timers, Func<MemberName, Incarnation> newest)
+    public void Update(Timers timers, Func<MemberName, Incarnation> newest)
     {
         Volatile.Write(ref _intervalTicks, Math.Max(timers.Beat.Ticks, MinInterval.Ticks));
         Volatile.Write(ref _stallTimeoutMs, WireIds.Milliseconds(timers.MindTimeout));
@@ -214,7 +214,7 @@ public sealed class HeartbeatThread : IDisposable
         for (var i = 0; i < _slots.Length; i++)
         {
             var slot = _slots[(start + i) % _slots.Length];
-            if (!slot.TrySee(now, out var sighting)) continue;
+            if (!slot.TryGetSighting(now, out var sighting)) continue;
             if (!beat.TryAddSighting(sighting)) break;
         }
     }
@@ -282,11 +282,11 @@ public sealed class HeartbeatThread : IDisposable
         Deliver(beat, _slots[peer], arrived);
     }
 
-    private void Deliver(in Beat beat, PeerSlot slot, Instant arrived)
+    private void Deliver(in Beat beat, PeerHeartbeatSlot slot, Instant arrived)
     {
         Interlocked.Increment(ref _heard);
         // A heartbeat from a stalled decision loop counts as missing, so it must not be relayed to others as a sighting.
-        var isPeerStalled = beat.MindAgeMs > Volatile.Read(ref _stallTimeoutMs);
+        var isPeerStalled = beat.DecisionLoopAgeMs > Volatile.Read(ref _stallTimeoutMs);
         var receivedAt = isPeerStalled ? arrived : slot.Hear(beat, arrived);
         _sink.Heard(beat, receivedAt);
     }
@@ -295,7 +295,7 @@ public sealed class HeartbeatThread : IDisposable
     {
         if (!BeatCodec.TryReadClaim(datagram, out var sender)) return;
         var peer = receiver.IndexOf(sender);
-        if (peer >= 0) _slots[peer].Doubt(arrived);
+        if (peer >= 0) _slots[peer].NoteBadSignature(arrived);
     }
 
     private void Refuse(BeatRefusal why)

@@ -41,7 +41,7 @@ internal sealed class ArchiveWriter : UntypedPersistentActor
     {
         switch (message)
         {
-            case KeepEntries keep:
+            case ArchiveEntries keep:
                 _asker = Sender;
                 var left = keep.Entries.Count;
                 PersistAll(keep.Entries, _ =>
@@ -49,7 +49,7 @@ internal sealed class ArchiveWriter : UntypedPersistentActor
                     if (--left == 0) Answer(Status.Success.Instance);
                 });
                 break;
-            case KeepState keep:
+            case ArchiveSnapshot keep:
                 (_asker, _saving) = (Sender, LastSequenceNr);
                 SaveSnapshot(keep.Bytes);
                 break;
@@ -81,7 +81,7 @@ internal sealed class ArchiveWriter : UntypedPersistentActor
 }
 
 /// <summary>Asks the writer to store the next entries atomically.</summary>
-internal sealed record KeepEntries(IReadOnlyList<byte[]> Entries);
+internal sealed record ArchiveEntries(IReadOnlyList<byte[]> Entries);
 
 /// <summary>Asks the writer to store the state after the last entry.</summary>
-internal sealed record KeepState(byte[] Bytes);
+internal sealed record ArchiveSnapshot(byte[] Bytes);

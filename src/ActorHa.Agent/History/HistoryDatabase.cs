@@ -18,13 +18,13 @@ public abstract class HistoryDatabase
     internal abstract string Provider { get; }
 
     /// <summary>The SQL type of an auto-incrementing primary key.</summary>
-    internal abstract string Numbered { get; }
+    internal abstract string IdentityType { get; }
 
     /// <summary>Type of a column of bytes.</summary>
     internal abstract string Bytes { get; }
 
     /// <summary>The SQL type of a human-readable timestamp.</summary>
-    internal abstract string Moments { get; }
+    internal abstract string TimestampType { get; }
 
     /// <summary>False only if the database is known not to exist yet.</summary>
     internal virtual bool Exists => true;
@@ -41,7 +41,7 @@ public abstract class HistoryDatabase
     internal abstract string? Prepare(bool check);
 
     /// <summary>Converts a timestamp into the value for its column.</summary>
-    internal abstract object Moment(DateTimeOffset at);
+    internal abstract object TimestampValue(DateTimeOffset at);
 
     /// <summary>A connection that is not open yet.</summary>
     protected abstract DbConnection Make();
@@ -64,7 +64,7 @@ public abstract class HistoryDatabase
 }
 
 /// <summary>Extension methods for parameterised SQL commands.</summary>
-public static class Sql
+public static class SqlExtensions
 {
     /// <summary>Creates a command with named parameters.</summary>
     public static DbCommand Command(this DbConnection connection, string text, params ReadOnlySpan<(string Name, object? Value)> values)

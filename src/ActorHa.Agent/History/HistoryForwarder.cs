@@ -21,7 +21,7 @@ public sealed record HistoryPart(byte[] Bytes, bool IsLast);
 /// <summary>Lets a member without a history database ask a host for the entries that it does not have in memory.</summary>
 /// <param name="answerHere">Answers from this member's memory and database.</param>
 /// <param name="known">What the decision loop knows.</param>
-public sealed class HistoryForwarder(Func<HistoryQuery, HistoryDto> answerHere, Func<Snapshot?> known) : IClusterService
+public sealed class HistoryForwarder(Func<HistoryQuery, HistoryDto> answerHere, Func<DecisionSnapshot?> known) : IClusterService
 {
     private const string Name = "history";
     private const int PartBytes = 64 << 10;
@@ -40,7 +40,7 @@ public sealed class HistoryForwarder(Func<HistoryQuery, HistoryDto> answerHere, 
         [ClusterMessageType.Of<HistoryRequested>("history-requested/1"), ClusterMessageType.Of<HistoryPart>("history-part/1")];
 
     /// <inheritdoc/>
-    public void MoveIn(ClusterContext context)
+    public void StartActors(ClusterContext context)
     {
         context.Actors.ActorOf(Props.Create(() => new Responder(answerHere)), Name);
         _cluster = context;

@@ -14,7 +14,7 @@ public sealed class HistoryModule : IDisposable
     /// <exception cref="ArgumentException">The member's settings have an invalid connection string.</exception>
     public HistoryModule(AgentContext agent)
     {
-        Status = new HistoryStatusMapper(agent.Settings.Name, () => _archiver?.Standing ?? new ArchiveStatus(0, null));
+        Status = new HistoryStatusMapper(agent.Settings.Name, () => _archiver?.Status ?? new ArchiveStatus(0, null));
         var (model, hasDatabase) = (agent.ReadModel, agent.Settings.Copy.Enabled);
         Queries = new HistoryQueryService(model, hasDatabase ? Archive(agent) : null);
         Forwarder = new HistoryForwarder(q => HistoryRoute.Answer(q, Queries, model), () => model.Now) { HasDatabase = hasDatabase };

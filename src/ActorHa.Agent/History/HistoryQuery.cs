@@ -43,13 +43,13 @@ public sealed record HistoryQuery(int Most)
     {
         if (entry.When < Since || entry.When >= Until) return false;
         if (PositionOf(entry) <= Behind || entry.Index <= After) return false;
-        return Vm is null && Host is null && Kinds.Count == 0 || HistoryFact.Of(entry).Any(Wants);
+        return Vm is null && Host is null && Kinds.Count == 0 || HistoryEventRow.Of(entry).Any(Wants);
     }
 
     /// <summary>An entry's position among the entries of all journal generations.</summary>
     public static long PositionOf(JournalEntry entry) => new JournalHead(entry.Lineage, entry.Index, "").Position;
 
-    private bool Wants(HistoryFact fact) =>
+    private bool Wants(HistoryEventRow fact) =>
         (Vm is null || fact.Vm == Vm) && (Host is null || fact.Host == Host) && (Kinds.Count == 0 || Kinds.Contains(fact.Kind));
 }
 
@@ -57,4 +57,4 @@ public sealed record HistoryQuery(int Most)
 /// <param name="Entry">The entry.</param>
 /// <param name="Learned">When this agent read the entry; null if it comes from the database.</param>
 /// <param name="IsLost">The entry was committed, but a restore has removed it from the journal.</param>
-public sealed record FoundEntry(JournalEntry Entry, DateTimeOffset? Learned, bool IsLost);
+public sealed record HistoryMatch(JournalEntry Entry, DateTimeOffset? Learned, bool IsLost);

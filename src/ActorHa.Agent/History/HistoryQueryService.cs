@@ -13,7 +13,7 @@ public sealed class HistoryQueryService(ClusterReadModel readModel, HistoryDatab
     public HistoryAnswer Find(HistoryQuery query)
     {
         var recent = readModel.Entries(null, int.MaxValue);
-        var wanted = recent.Where(e => query.Wants(e.Entry)).Select(e => new FoundEntry(e.Entry, e.Learned, false)).ToList();
+        var wanted = recent.Where(e => query.Wants(e.Entry)).Select(e => new HistoryMatch(e.Entry, e.Learned, false)).ToList();
         var first = recent.Count > 0 ? HistoryQuery.PositionOf(recent[0].Entry) : long.MaxValue;
         var isEnough = query switch
         {
@@ -22,7 +22,7 @@ public sealed class HistoryQueryService(ClusterReadModel readModel, HistoryDatab
             _ => wanted.Count > query.Most,
         };
         var (older, isCut, missing) = isEnough || first == 1 ? new([], false, null) : Older(query, first, recent.Count);
-        List<FoundEntry> all = isCut && query.IsForward ? [.. older] : [.. older, .. wanted];
+        List<HistoryMatch> all = isCut && query.IsForward ? [.. older] : [.. older, .. wanted];
         var more = isCut || all.Count > query.Most;
         return new(query.IsForward ? [.. all.Take(query.Most)] : [.. all.TakeLast(query.Most)], more, missing);
     }
@@ -57,4 +57,4 @@ public sealed class HistoryQueryService(ClusterReadModel readModel, HistoryDatab
 /// <param name="Entries">In rising order.</param>
 /// <param name="More">More entries match, before or after these.</param>
 /// <param name="Missing">Says which entries could not be searched; null = all were.</param>
-public sealed record HistoryAnswer(IReadOnlyList<FoundEntry> Entries, bool More, string? Missing);
+public sealed record HistoryAnswer(IReadOnlyList<HistoryMatch> Entries, bool More, string? Missing);

@@ -60,7 +60,7 @@ internal static class HistorySchema
 
     /// <summary>Replaces the placeholders in SQL text with this database's column types.</summary>
     public static string Typed(HistoryDatabase database, string text) => text
-        .Replace("{numbered}", database.Numbered, StringComparison.Ordinal)
+        .Replace("{numbered}", database.IdentityType, StringComparison.Ordinal)
         .Replace("{bytes}", database.Bytes, StringComparison.Ordinal)
-        .Replace("{moment}", database.Moments, StringComparison.Ordinal);
+        .Replace("{moment}", database.TimestampType, StringComparison.Ordinal);
 }

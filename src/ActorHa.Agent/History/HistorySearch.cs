@@ -16,7 +16,7 @@ internal static class HistorySearch
     /// <param name="before">The position of the oldest entry in memory.</param>
     /// <param name="most">The maximum number of entries: the oldest for a forward query, otherwise the newest.</param>
     /// <returns>The entries, and whether more were left out because of their size.</returns>
-    public static (List<FoundEntry> Found, bool IsCut) Find(HistoryDatabase database, HistoryQuery query, long before, int most)
+    public static (List<HistoryMatch> Found, bool IsCut) Find(HistoryDatabase database, HistoryQuery query, long before, int most)
     {
         using var connection = database.Open();
         using var command = connection.CreateCommand();
@@ -31,7 +31,7 @@ internal static class HistorySearch
             order by h.line {order}, h.entry {order}
             """;
         command.Set("most", most);
-        var found = new List<FoundEntry>();
+        var found = new List<HistoryMatch>();
         using var rows = command.ExecuteReader();
         var total = 0L;
         while (total < ClusterReadModel.MaxEntryBytes && rows.Read())
@@ -39,7 +39,7 @@ internal static class HistorySearch
             var bytes = (byte[])rows[1];
             var entry = JournalCodec.Decode(bytes);
             total += query.NeedsTexts ? bytes.Length : ClusterReadModel.LightSize(entry, bytes.Length);
-            found.Add(new(query.NeedsTexts ? entry : ClusterReadModel.Light(entry), null, rows.GetBoolean(0)));
+            found.Add(new(query.NeedsTexts ? entry : ClusterReadModel.WithoutConfigText(entry), null, rows.GetBoolean(0)));
         }
 
         if (!query.IsForward) found.Reverse();
@@ -55,13 +55,13 @@ internal static class HistorySearch
         if (query.Host is { } host) yield return $"host = {Value(command, "host", host)}";
         var kinds = query.Kinds.Select((kind, i) => Value(command, $"kind{i}", kind)).ToList();
         if (kinds.Count > 0) yield return $"kind in ({string.Join(", ", kinds)})";
-        if (query.Since is { } since) yield return $"at >= {Value(command, "since", database.Moment(since))}";
-        if (query.Until is { } until) yield return $"at < {Value(command, "until", database.Moment(until))}";
+        if (query.Since is { } since) yield return $"at >= {Value(command, "since", database.TimestampValue(since))}";
+        if (query.Until is { } until) yield return $"at < {Value(command, "until", database.TimestampValue(until))}";
     }
 
     private static string Place(DbCommand command, string than, long position, string name)
     {
-        var line = Value(command, $"{name}line", JournalHead.LineOf(position));
+        var line = Value(command, $"{name}line", JournalHead.GenerationOf(position));
         var entry = Value(command, $"{name}entry", JournalHead.IndexOf(position));
         return $"(line, entry) {than} ({line}, {entry})";
     }

@@ -12,7 +12,7 @@ internal sealed class HistoryTable(HistoryDatabase database)
 {
     public const string Name = "history";
 
-    /// <summary>Increase this version when the columns change, or what <see cref="HistoryFact"/> extracts from an entry.</summary>
+    /// <summary>Increase this version when the columns change, or what <see cref="HistoryEventRow"/> extracts from an entry.</summary>
     private const string Version = "1";
     private const string VersionNote = "history version";
     private const int AtOnce = 200;
@@ -96,11 +96,11 @@ internal sealed class HistoryTable(HistoryDatabase database)
         {
             row.Set("line", entry.Lineage);
             row.Set("entry", entry.Index);
-            row.Set("at", database.Moment(entry.When));
+            row.Set("at", database.TimestampValue(entry.When));
             row.Set("who", entry.Who.Value);
             row.Set("because", entry.Because);
             row.Set("copy", line);
-            foreach (var (part, fact) in HistoryFact.Of(entry).Index())
+            foreach (var (part, fact) in HistoryEventRow.Of(entry).Index())
             {
                 row.Set("part", part);
                 row.Set("kind", fact.Kind);

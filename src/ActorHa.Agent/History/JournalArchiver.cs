@@ -37,7 +37,7 @@ public sealed class JournalArchiver(
     private bool _isPluginConfigured;
 
     /// <summary>The archiver's progress and last fault.</summary>
-    public ArchiveStatus Standing { get; private set; } = new(0, null);
+    public ArchiveStatus Status { get; private set; } = new(0, null);
 
     /// <summary>Told the position up to which the database holds the journal; 0 while that is not known.</summary>
     public Action<long> OnArchived { get; init; } = _ => { };
@@ -53,13 +53,13 @@ public sealed class JournalArchiver(
     {
         try
         {
-            await Task.Delay(timing.Settle, cancel);
+            await Task.Delay(timing.StartDelay, cancel);
             var pause = timing.RetryFirst;
             while (true)
             {
-                var before = Standing.Index;
+                var before = Status.Index;
                 await TryAsync(cancel);
-                pause = Standing.Index > before ? timing.RetryFirst : Longer(pause);
+                pause = Status.Index > before ? timing.RetryFirst : Longer(pause);
                 await Task.Delay(pause, cancel);
             }
         }
@@ -70,7 +70,7 @@ public sealed class JournalArchiver(
     }
 
     /// <summary>Doubles a pause up to its maximum, because a database may be down for weeks.</summary>
-    private TimeSpan Longer(TimeSpan pause) => pause * 2 < timing.RetryMost ? pause * 2 : timing.RetryMost;
+    private TimeSpan Longer(TimeSpan pause) => pause * 2 < timing.MaxRetryPause ? pause * 2 : timing.MaxRetryPause;
 
     /// <inheritdoc/>
     public void Dispose() => _woken.Dispose();
@@ -84,8 +84,8 @@ public sealed class JournalArchiver(
         catch (Exception e) when (!cancel.IsCancellationRequested)
         {
             // Any failure of the database only delays the archive.
-            if (Standing.Fault is null) HistoryLog.Fails(log, database.Name, e.Message);
-            Standing = Standing with { Fault = e.Message };
+            if (Status.Fault is null) HistoryLog.Fails(log, database.Name, e.Message);
+            Status = Status with { Fault = e.Message };
             OnArchived(0);
             _check = database.IsDamage(e);
         }
@@ -103,7 +103,7 @@ public sealed class JournalArchiver(
             while (!database.IsGone)
             {
                 if (readModel.Now is { ReadOnly: null, Head.Index: > 0 } to) await FollowAsync(connection, to, cancel);
-                await _woken.WaitAsync(timing.Look, cancel);
+                await _woken.WaitAsync(timing.PollInterval, cancel);
                 await WaitForCalmAsync(cancel);
             }
 
@@ -119,25 +119,25 @@ public sealed class JournalArchiver(
     /// <summary>A failover or a migration comes first: the database would take the processor and the disk while a guest is down.</summary>
     private async Task WaitForCalmAsync(CancellationToken cancel)
     {
-        await Task.Delay(timing.Calm, cancel);
+        await Task.Delay(timing.ArchiveDelay, cancel);
         for (var waits = 0; waits < MaxWaits && readModel.Now is { State: var state } && IsBusy(state); waits++)
-            await Task.Delay(timing.Calm, cancel);
+            await Task.Delay(timing.ArchiveDelay, cancel);
     }
 
     private static bool IsBusy(ClusterState s) =>
         s.Hosts.Values.Any(host => host.IsClosed) || s.Vms.Values.Any(vm => vm.Operation is { IsMigration: true });
 
-    private async Task FollowAsync(DbConnection connection, Snapshot to, CancellationToken cancel)
+    private async Task FollowAsync(DbConnection connection, DecisionSnapshot to, CancellationToken cancel)
     {
         try
         {
-            if (_follower?.Line != to.Head.Lineage)
+            if (_follower?.Generation != to.Head.Lineage)
             {
                 // The archived entries of the previous generation are kept.
                 await CloseAsync();
                 if (!_isPluginConfigured) PersistenceConfig.Give(actors, database);
                 _isPluginConfigured = true;
-                var archive = await ArchiveStream.OpenAsync(actors, connection, to.Head.Lineage, cancel);
+                var archive = await ArchiveWriterClient.OpenAsync(actors, connection, to.Head.Lineage, cancel);
                 _follower = new(archive, _history, connection, journal, timing, log);
             }
             if (!await _follower.FollowAsync(to, index => NoteArchived(to.Head with { Index = index }), cancel))
@@ -146,10 +146,10 @@ public sealed class JournalArchiver(
                 Wake();
             }
 
-            if (Standing.Fault is not null) HistoryLog.Works(log, database.Name);
-            Standing = Standing with { Fault = null };
+            if (Status.Fault is not null) HistoryLog.Works(log, database.Name);
+            Status = Status with { Fault = null };
         }
-        catch (OtherJournalException e)
+        catch (JournalMismatchException e)
         {
             await CloseAsync();
             ThrowAway(connection, e.Message);
@@ -165,7 +165,7 @@ public sealed class JournalArchiver(
 
     private void NoteArchived(JournalHead head)
     {
-        Standing = Standing with { Index = head.Index };
+        Status = Status with { Index = head.Index };
         OnArchived(head.Position);
     }
 
@@ -202,19 +202,19 @@ public sealed record ArchiveStatus(long Index, string? Fault);
 public sealed record ArchiveTiming
 {
     /// <summary>The delay after the agent's start.</summary>
-    public TimeSpan Settle { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan StartDelay { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The delay between a new entry and its archiving.</summary>
-    public TimeSpan Calm { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan ArchiveDelay { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The polling interval while no new entries are signalled.</summary>
-    public TimeSpan Look { get; init; } = TimeSpan.FromMinutes(1);
+    public TimeSpan PollInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>First pause after a fault; doubles.</summary>
     public TimeSpan RetryFirst { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Longest pause after a fault.</summary>
-    public TimeSpan RetryMost { get; init; } = TimeSpan.FromMinutes(1);
+    public TimeSpan MaxRetryPause { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The timeout of one read of the journal.</summary>
     public TimeSpan TimeLimit { get; init; } = TimeSpan.FromSeconds(5);

@@ -12,7 +12,7 @@ namespace ActorHa.Agent.History;
 /// loop's head.
 /// </summary>
 internal sealed class JournalFollower(
-    ArchiveStream archive,
+    ArchiveWriterClient archive,
     HistoryTable history,
     DbConnection connection,
     IJournalStore journal,
@@ -28,18 +28,18 @@ internal sealed class JournalFollower(
     private long? _saved;
 
     /// <summary>The journal generation.</summary>
-    public long Line => archive.Line;
+    public long Generation => archive.Generation;
 
     /// <summary>Archives the entries up to the decision loop's head, and periodically the state.</summary>
     /// <param name="to">The decision loop's state.</param>
     /// <param name="kept">Called with the index of the newest archived entry.</param>
     /// <param name="cancel">Ends it between two entries.</param>
-    /// <exception cref="OtherJournalException">The database holds another journal.</exception>
+    /// <exception cref="JournalMismatchException">The database holds another journal.</exception>
     /// <returns>False if it has skipped deleted entries: a new follower must continue.</returns>
-    public async Task<bool> FollowAsync(Snapshot to, Action<long> kept, CancellationToken cancel)
+    public async Task<bool> FollowAsync(DecisionSnapshot to, Action<long> kept, CancellationToken cancel)
     {
         if (!_compared && !await CompareAsync(to.Head, cancel)) return true;
-        if (!_filled) history.Fill(connection, Line, cancel);
+        if (!_filled) history.Fill(connection, Generation, cancel);
         _filled = true;
         kept(archive.Index);
         while (archive.Index < to.Head.Index)
@@ -49,7 +49,7 @@ internal sealed class JournalFollower(
             if (next.Count == 0) throw StaleRead(archive.Index + 1);
             if (next[0].Index > archive.Index + 1 && WasDeletedBefore(next[0].Index, to))
             {
-                HistoryGaps.ContinueAt(connection, Line, next[0].Index, next[0].Bytes.ToArray());
+                HistoryGaps.ContinueAt(connection, Generation, next[0].Index, next[0].Bytes.ToArray());
                 return false;
             }
 
@@ -71,7 +71,7 @@ internal sealed class JournalFollower(
     }
 
     /// <summary>Whether a checkpoint explains that the journal begins at this entry. Any other gap is damage.</summary>
-    private static bool WasDeletedBefore(long index, Snapshot to) => index <= to.State.Checkpoint?.Previous;
+    private static bool WasDeletedBefore(long index, DecisionSnapshot to) => index <= to.State.Checkpoint?.Previous;
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => archive.DisposeAsync();
@@ -84,13 +84,13 @@ internal sealed class JournalFollower(
         if (archive.Index > head.Index)
         {
             if ((await journal.ReadAsync(head.Index, timing.TimeLimit, cancel)).Head != head) return false;
-            throw new OtherJournalException($"it holds entry {archive.Index}, the journal ends at {head.Index}");
+            throw new JournalMismatchException($"it holds entry {archive.Index}, the journal ends at {head.Index}");
         }
         var tail = await journal.ReadAsync(archive.Index - 1, timing.TimeLimit, cancel);
         if (tail.Entries is not [var same, ..]) throw StaleRead(archive.Index);
         var wasDeleted = same.Index > archive.Index;
         if (!wasDeleted && JournalCodec.Hash(same.Bytes.Span) != archive.Hash)
-            throw new OtherJournalException($"its entry {archive.Index} differs from the journal's");
+            throw new JournalMismatchException($"its entry {archive.Index} differs from the journal's");
         return _compared = true;
     }
 
@@ -118,10 +118,10 @@ internal sealed class JournalFollower(
             (bytes, previous) = (bytes + stored.Bytes.Length, hash);
         }
         await archive.KeepAsync(raw, cancel);
-        history.Add(connection, Line, entries);
+        history.Add(connection, Generation, entries);
         return entries.Count;
     }
 }
 
 /// <summary>The history database holds entries of another journal.</summary>
-internal sealed class OtherJournalException(string message) : Exception(message);
+internal sealed class JournalMismatchException(string message) : Exception(message);

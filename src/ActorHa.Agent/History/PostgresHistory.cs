@@ -40,13 +40,13 @@ public sealed class PostgresHistory : HistoryDatabase
 
     internal override string Provider => "PostgreSQL.15";
 
-    internal override string Numbered => "bigint generated always as identity primary key";
+    internal override string IdentityType => "bigint generated always as identity primary key";
 
     internal override string Bytes => "bytea";
 
-    internal override string Moments => "timestamptz";
+    internal override string TimestampType => "timestamptz";
 
-    internal override object Moment(DateTimeOffset at) => at.UtcDateTime;
+    internal override object TimestampValue(DateTimeOffset at) => at.UtcDateTime;
 
     internal override string? Prepare(bool check)
     {

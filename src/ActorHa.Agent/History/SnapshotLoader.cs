@@ -15,7 +15,7 @@ namespace ActorHa.Agent.History;
 public sealed class SnapshotLoader(HistoryDatabase database, ClusterReadModel readModel, ILogger log)
 {
     /// <summary>The newest state; null where there is none, or none that can be read.</summary>
-    public StateCopied? Read()
+    public SnapshotOffered? Read()
     {
         if (!database.Exists) return null;
         try
@@ -23,7 +23,7 @@ public sealed class SnapshotLoader(HistoryDatabase database, ClusterReadModel re
             using var connection = database.Open();
             if (ArchivedState.Newest(connection) is not var (head, state)) return null;
             readModel.Recall(Entries(connection, head.Lineage, state));
-            return new StateCopied(head, state);
+            return new SnapshotOffered(head, state);
         }
         catch (Exception e) // The snapshot is damaged, missing or of another version. The agent reads the journal instead.
         {
@@ -50,7 +50,7 @@ public sealed class SnapshotLoader(HistoryDatabase database, ClusterReadModel re
     private static IEnumerable<long> ReferencedIndexes(ClusterState state) =>
     [
         state.Maintenance?.Index ?? 0,
-        .. Observing.ReportMapper.EntriesOf(state),
+        .. Observing.ObserveReportMapper.EntriesOf(state),
         .. state.Vms.Values.Select(vm => vm.Since),
         .. state.Hosts.Values.SelectMany(h => new[] { h.LastFenced, h.Drilled?.Index ?? 0, h.Request?.Index ?? 0 }),
         .. state.Hosts.Values.Select(h => h.WatchdogDrilled?.Index ?? 0),

@@ -33,11 +33,11 @@ public sealed class SqliteHistory : HistoryDatabase
 
     internal override string Provider => "SQLite.MS";
 
-    internal override string Numbered => "integer primary key autoincrement";
+    internal override string IdentityType => "integer primary key autoincrement";
 
     internal override string Bytes => "blob";
 
-    internal override string Moments => "text";
+    internal override string TimestampType => "text";
 
     internal override bool Exists => File.Exists(_path);
 
@@ -48,7 +48,8 @@ public sealed class SqliteHistory : HistoryDatabase
         fault is SqliteException { SqliteErrorCode: Unreadable or Corrupt or NotADatabase }
         || (fault.InnerException is { } inner && IsDamage(inner));
 
-    internal override object Moment(DateTimeOffset at) => at.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture);
+    internal override object TimestampValue(DateTimeOffset at) =>
+        at.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture);
 
     internal override string? Prepare(bool check)
     {

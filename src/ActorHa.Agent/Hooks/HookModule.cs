@@ -14,9 +14,9 @@ public static class HookModule
     public static void Register(AgentContext agent, ClusterModule cluster)
     {
         if (!agent.Who.IsHost) return;
-        var hooks = AllHooks.Of(Host.This);
+        var hooks = AllHooks.Of(LocalMachine.This);
         var permits = Path.Combine(agent.Settings.Qemu.RuntimeDir, StartPermits.Folder);
-        var folders = new HookFolders(ManagedList.FolderIn(agent.Settings.StateDir), permits);
+        var folders = new HookFolders(ManagedVmList.FolderIn(agent.Settings.StateDir), permits);
         var list = new ManagedListWriter(agent.Who.Name, agent.ReadModel, folders, hooks);
         var installer = new HookInstaller(folders.List, hooks, Hosts, cluster.Members.GatherAsync, agent.Logs.CreateLogger("hooks"))
         {
@@ -26,14 +26,14 @@ public static class HookModule
             ListVersion = () => list.ConfigNumber,
         };
         list.IsDue = hook => HasVms(hook.Driver) && installer.IsDue(hook);
-        agent.OnTurn += _ => list.Turned();
+        agent.OnTurn += _ => list.OnLoopRan();
         agent.Jobs.Add("list of managed VMs", list.RunAsync);
         agent.Jobs.Add("hook installer", installer.RunAsync);
         agent.Alarms.Add(() => list.Alarms);
-        cluster.LocalStatus.Hooks = () => list.Say() with { Planned = agent.Settings.Proxmox.InstallsHook ? "proxmox" : null };
+        cluster.LocalStatus.Hooks = () => list.Report() with { Planned = agent.Settings.Proxmox.InstallsHook ? "proxmox" : null };
 
         if (agent.Parts.Hypervisor is IObservesVms hypervisor)
-            agent.Jobs.Add("giving VMs back", new GiveBackJob(agent, hypervisor, Unhook).RunAsync);
+            agent.Jobs.Add("giving VMs back", new UnprotectJob(agent, hypervisor, Unhook).RunAsync);
 
         IEnumerable<string> Drivers()
         {

@@ -29,7 +29,7 @@ public sealed class ManagedListWriter(
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMilliseconds(200);
 
     private readonly TimeSpan _retry = retry ?? TimeSpan.FromSeconds(10);
-    private readonly ManagedList _list = new(folders.List);
+    private readonly ManagedVmList _list = new(folders.List);
     private readonly Lock _looking = new();
 
     // Holds the newest state that is still to be written.
@@ -76,7 +76,7 @@ public sealed class ManagedListWriter(
     /// Queues the newest state after each run of the decision loop. A starting agent's replayed states are older than the list, and are
     /// ignored.
     /// </summary>
-    public void Turned()
+    public void OnLoopRan()
     {
         // A journal that is empty or cannot be read on says nothing about which VMs are managed.
         if (readModel.Now is not { View.Quorate: true, ReadOnly: null, State: { ConfigNumber: > 0 } state })
@@ -125,7 +125,7 @@ public sealed class ManagedListWriter(
     }
 
     /// <summary>The state of this host's hooks, for its status report.</summary>
-    public HooksDto Say()
+    public HooksDto Report()
     {
         Task<IReadOnlyList<HookDto>> look;
         lock (_looking)
@@ -204,7 +204,7 @@ public sealed class ManagedListWriter(
     /// <summary>The IDs under which the hypervisor knows a VM. A libvirt domain is also recognised by its UUID, under any name.</summary>
     private static IEnumerable<string> Ids(VmName name, VmConfig vm)
     {
-        if (ProxmoxKind.Of(vm.Driver) is not null) yield return vm.Definition;
+        if (ProxmoxGuestKind.Of(vm.Driver) is not null) yield return vm.Definition;
         if (vm.Driver != "libvirt") yield break;
         yield return name.Value;
         if (LibvirtDomain.Read(vm.Definition, out _)?.Uuid is { } id) yield return $"{id}";

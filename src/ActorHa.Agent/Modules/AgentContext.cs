@@ -14,7 +14,7 @@ namespace ActorHa.Agent.Modules;
 /// What all modules of one agent share. A module's constructor registers its background jobs, alarms and cluster services here, and takes
 /// the other modules that it needs as parameters. So modules cannot form a cycle.
 /// </summary>
-public sealed class AgentContext(MemberSettings settings, MemberIdentity who, AgentParts parts, ILoggerFactory logs)
+public sealed class AgentContext(MemberSettings settings, MemberIdentity who, AgentDrivers parts, ILoggerFactory logs)
 {
     /// <summary>This member's own file.</summary>
     public MemberSettings Settings => settings;
@@ -26,7 +26,7 @@ public sealed class AgentContext(MemberSettings settings, MemberIdentity who, Ag
     public ActionGate Gate { get; } = new();
 
     /// <summary>The drivers, behind <see cref="Gate"/>.</summary>
-    public AgentParts Parts => field ??= Gate.Guard(parts);
+    public AgentDrivers Parts => field ??= Gate.Guard(parts);
 
     /// <summary>Signs this host's entries, and checks those of others.</summary>
     public JournalKeys Keys { get; } = new();

@@ -9,7 +9,7 @@ namespace ActorHa.Agent.Notifications;
 public sealed class FailoverReporter
 {
     private readonly Dictionary<MemberName, Request> _requests = [];
-    private readonly List<Outage> _open = [];
+    private readonly List<VmOutageTracker> _open = [];
 
     /// <summary>The host of each VM that has one, as of the entry being read.</summary>
     private readonly Dictionary<VmName, MemberName> _hosts = [];
@@ -75,7 +75,7 @@ public sealed class FailoverReporter
                 Booted(entry, j.Host);
                 break;
             case HostLeaving l:
-                _open.Add(new Outage("", entry.When, $"{l.Host} was shut down", entry.Because) { Leaving = l.Host });
+                _open.Add(new VmOutageTracker("", entry.When, $"{l.Host} was shut down", entry.Because) { Leaving = l.Host });
                 break;
             case AgentStarted a:
                 foreach (var outage in _open.Where(outage => outage.Leaving == a.Member)) outage.Leaving = null;
@@ -86,7 +86,8 @@ public sealed class FailoverReporter
                 Move(s.Vm, shutdown, entry.When);
                 break;
             case VmFailed f when !_open.Exists(outage => outage.Vms.ContainsKey(f.Vm)):
-                Open(new Outage($"{KeyOf(entry)}/{f.Vm}", entry.When, $"it had failed on {entry.Who}", entry.Because), [f.Vm], entry.When);
+                Open(new VmOutageTracker($"{KeyOf(entry)}/{f.Vm}", entry.When, $"it had failed on {entry.Who}", entry.Because), [f.Vm],
+                    entry.When);
                 break;
             case GuestFailed g:
                 _guestFailed[g.Vm] = entry.When;
@@ -94,14 +95,14 @@ public sealed class FailoverReporter
             case GuestRestartOrdered r:
                 var cause = r.Cause == FailureCause.Storage ? r.Reason : $"its guest had failed on {entry.Who}";
                 var began = _guestFailed.Remove(r.Vm, out var noticed) ? noticed : entry.When;
-                Open(new Outage($"{KeyOf(entry)}/{r.Vm}", began, cause, entry.Because), [r.Vm], entry.When);
+                Open(new VmOutageTracker($"{KeyOf(entry)}/{r.Vm}", began, cause, entry.Because), [r.Vm], entry.When);
                 break;
             case GuestAnswered g:
                 Runs(g.Vm, entry.Who, entry.When);
                 break;
             case VmSourceChanged c:
                 if (!_open.Exists(outage => outage.Vms.ContainsKey(c.Vm)))
-                    Open(new Outage($"{KeyOf(entry)}/{c.Vm}", entry.When, "its host was lost"), [c.Vm], entry.When);
+                    Open(new VmOutageTracker($"{KeyOf(entry)}/{c.Vm}", entry.When, "its host was lost"), [c.Vm], entry.When);
                 _open.Find(outage => outage.Vms.ContainsKey(c.Vm))!.Losses[c.Vm] = c;
                 break;
             case VmAssigned a:
@@ -131,7 +132,7 @@ public sealed class FailoverReporter
         // A power-off that an operator has ordered needs no notification.
         if (request.Reason.IsByPerson()) return;
         var cause = Api.HostOutage.Describe(host, request.Reason, request.WasOff);
-        Open(new Outage(KeyOf(entry), request.At, cause, request.Because, entry.Because), lost, entry.When);
+        Open(new VmOutageTracker(KeyOf(entry), request.At, cause, request.Because, entry.Because), lost, entry.When);
     }
 
     private void Booted(JournalEntry entry, MemberName host)
@@ -140,10 +141,10 @@ public sealed class FailoverReporter
         bool IsShutDown(VmName vm) => _stranded.ContainsKey(vm) || _open.Exists(o => o.Leaving == host && o.Vms.ContainsKey(vm));
         var lost = TakeVmsOf(host).Where(vm => !IsShutDown(vm)).ToList();
         var detail = $"{host} has booted again without a shutdown, as after a power failure or a reset; times count from when it rejoined";
-        Open(new Outage(KeyOf(entry), entry.When, $"{host} rebooted unexpectedly", detail), lost, entry.When);
+        Open(new VmOutageTracker(KeyOf(entry), entry.When, $"{host} rebooted unexpectedly", detail), lost, entry.When);
         if (_stranded.Count == 0) return;
         var key = RestartKey(entry, _stranded.Values.MaxBy(epoch => epoch.Number));
-        Open(new Outage(key, entry.When, $"{host} has booted", entry.Because), [.. _stranded.Keys], entry.When);
+        Open(new VmOutageTracker(key, entry.When, $"{host} has booted", entry.Because), [.. _stranded.Keys], entry.When);
         _stranded.Clear();
     }
 
@@ -154,14 +155,14 @@ public sealed class FailoverReporter
         return vms;
     }
 
-    private void Open(Outage outage, List<VmName> vms, DateTimeOffset at)
+    private void Open(VmOutageTracker outage, List<VmName> vms, DateTimeOffset at)
     {
         foreach (var vm in vms) Move(vm, outage, at);
         _open.Add(outage);
     }
 
     /// <summary>A VM belongs to one outage, the newest. That also limits the number of open ones.</summary>
-    private void Move(VmName vm, Outage to, DateTimeOffset at)
+    private void Move(VmName vm, VmOutageTracker to, DateTimeOffset at)
     {
         foreach (var outage in _open) outage.Vms.Remove(vm);
         to.Add(vm, at);

@@ -2,12 +2,12 @@ using System.Text.Json.Serialization;
 
 namespace ActorHa.Agent.Notifications;
 
-/// <summary>A notification. <see cref="NoticeText"/> makes its title and body.</summary>
+/// <summary>A notification. <see cref="NotificationText"/> makes its title and body.</summary>
 /// <param name="Id">Unique, so that a receiver can recognise a duplicate.</param>
 /// <param name="Cluster">The cluster.</param>
 /// <param name="Member">The member that created it.</param>
 /// <param name="Kind">What it is.</param>
-/// <param name="Name">The alarm's runbook, or one of <see cref="NoticeNames"/>.</param>
+/// <param name="Name">The alarm's runbook, or one of <see cref="NotificationNames"/>.</param>
 /// <param name="Text">What happened, why, and how long it took, in one line that begins with the result.</param>
 /// <param name="At">When, by the member's clock.</param>
 public sealed record Notice(string Id, string Cluster, string Member, NotificationKind Kind, string Name, string Text, DateTimeOffset At)
@@ -28,7 +28,7 @@ public sealed record Notice(string Id, string Cluster, string Member, Notificati
 }
 
 /// <summary>The names of notifications that have no runbook.</summary>
-public static class NoticeNames
+public static class NotificationNames
 {
     /// <summary>VMs run again.</summary>
     public const string Recovery = "recovery";

@@ -28,7 +28,7 @@ public sealed class NotificationCoordinator : IClusterService
     private readonly MemberName _self;
     private readonly ClusterReadModel _readModel;
     private readonly Func<IEnumerable<AlarmDto>> _alarms;
-    private readonly Outbox _outbox;
+    private readonly NotificationOutbox _outbox;
     private readonly TimeProvider _time;
     private readonly NotificationScheduler _scheduler;
     private readonly OutboxCopies _copies;
@@ -54,7 +54,8 @@ public sealed class NotificationCoordinator : IClusterService
     /// <param name="outbox">Where notifications go.</param>
     /// <param name="time">The clock.</param>
     public NotificationCoordinator(
-        MemberName self, string cluster, ClusterReadModel readModel, Func<IEnumerable<AlarmDto>> alarms, Outbox outbox, TimeProvider time)
+        MemberName self, string cluster, ClusterReadModel readModel, Func<IEnumerable<AlarmDto>> alarms, NotificationOutbox outbox,
+        TimeProvider time)
     {
         (_self, _readModel, _alarms, _outbox, _time) = (self, readModel, alarms, outbox, time);
         _scheduler = new NotificationScheduler(cluster, self.Value);
@@ -91,7 +92,7 @@ public sealed class NotificationCoordinator : IClusterService
         _readModel.Now?.State.Config.Notify ?? ImmutableSortedDictionary<string, NotifyConfig>.Empty;
 
     /// <inheritdoc/>
-    public void MoveIn(ClusterContext context)
+    public void StartActors(ClusterContext context)
     {
         var system = context.Actors;
         var sender = Props.Create(() => new SenderActor(this));

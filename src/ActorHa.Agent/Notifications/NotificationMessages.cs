@@ -4,7 +4,7 @@ namespace ActorHa.Agent.Notifications;
 
 /// <summary>An alarm or event that operators should be notified of.</summary>
 /// <param name="Key">The same on every member that knows it.</param>
-/// <param name="Name">The alarm's runbook, or one of <see cref="NoticeNames"/>.</param>
+/// <param name="Name">The alarm's runbook, or one of <see cref="NotificationNames"/>.</param>
 /// <param name="Text">The sentence.</param>
 /// <param name="Lasts">True for an alarm, which is active until it is no longer reported; false for what has happened.</param>
 public sealed record NotificationItem(string Key, string Name, string Text, bool Lasts)

@@ -20,9 +20,9 @@ public sealed class NotificationModule : IDisposable
     private readonly MemberIdentity _who;
     private readonly ClusterReadModel _readModel;
     private readonly NotificationSender _sender;
-    private readonly Outbox _outbox;
+    private readonly NotificationOutbox _outbox;
     private readonly NotificationCoordinator _coordinator;
-    private readonly NotifiedFile _notified;
+    private readonly SentNotificationsFile _notified;
     private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>Registers the module.</summary>
@@ -30,10 +30,11 @@ public sealed class NotificationModule : IDisposable
     {
         (_who, _readModel) = (agent.Who, agent.ReadModel);
         _sender = new NotificationSender(agent.Parts.Secrets ?? new SecretStore(agent.Settings), TimeProvider.System);
-        _outbox = new Outbox(agent.Settings.StateDir, _sender.SendAsync, TimeProvider.System, agent.Logs.CreateLogger("notices"));
+        _outbox =
+            new NotificationOutbox(agent.Settings.StateDir, _sender.SendAsync, TimeProvider.System, agent.Logs.CreateLogger("notices"));
         IEnumerable<AlarmDto> Current() => _readModel.Now is null ? [] : agent.Alarms.For(AlarmTargets.Notifications);
         _coordinator = new NotificationCoordinator(_who.Name, _who.Cluster, _readModel, Current, _outbox, TimeProvider.System);
-        _notified = new NotifiedFile(agent.Settings.StateDir, TimeProvider.System);
+        _notified = new SentNotificationsFile(agent.Settings.StateDir, TimeProvider.System);
         _coordinator.Restore(_notified.Take());
         agent.ClusterServices.Add(_coordinator);
         agent.Jobs.Add("notifications", _coordinator.RunAsync);
@@ -61,7 +62,7 @@ public sealed class NotificationModule : IDisposable
         var now = DateTimeOffset.UtcNow;
         var text = $"{command.Operator} is testing notifications from {_who.Name}";
         var id = $"test/{_who.Name}@{now.ToUnixTimeMilliseconds()}";
-        var notice = new Notice(id, _who.Cluster, _who.Name.Value, NotificationKind.Test, NoticeNames.Test, text, now);
+        var notice = new Notice(id, _who.Cluster, _who.Name.Value, NotificationKind.Test, NotificationNames.Test, text, now);
         var said = await Task.WhenAll(channels.Select(channel => TryAsync(channel.Key, channel.Value, notice)));
         return new CommandResult(said.All(s => s.Taken), string.Join("; ", said.Select(s => s.Says)));
     }

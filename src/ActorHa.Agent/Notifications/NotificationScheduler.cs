@@ -68,7 +68,7 @@ public sealed class NotificationScheduler(string cluster, string member)
     {
         if (!_notified.TryGetValue(item.Key, out var notified))
         {
-            if (!item.Lasts) return item.Name == NoticeNames.VmDown ? NotificationKind.Alarm : NotificationKind.Recovery;
+            if (!item.Lasts) return item.Name == NotificationNames.VmDown ? NotificationKind.Alarm : NotificationKind.Recovery;
             return now - _since[item.Key] >= MinAlarmAge ? NotificationKind.Alarm : null;
         }
         var isDue = item.Lasts && notified.Times <= RepeatAfter.Length && wall - notified.At >= RepeatAfter[notified.Times - 1];

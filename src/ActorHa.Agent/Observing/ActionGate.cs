@@ -4,7 +4,7 @@ using ActorHa.Core;
 namespace ActorHa.Agent.Observing;
 
 /// <summary>What this member may do to fence devices, hypervisors and its watchdog.</summary>
-public enum GateState
+public enum ActionGateState
 {
     /// <summary>Only read: the cluster is in observe mode, or the journal has not said yet that it is protected.</summary>
     Closed,
@@ -25,7 +25,7 @@ public sealed class ActionGate
     /// <summary>The answer to whatever the gate stops.</summary>
     internal const string Refusal = "not done: the cluster is in observe mode, or the journal has not been read yet";
 
-    private volatile GateState _state;
+    private volatile ActionGateState _state;
     private volatile bool _wasProtected;
     private volatile ClusterState? _followed;
 
@@ -33,10 +33,10 @@ public sealed class ActionGate
     public event Action? Changed;
 
     /// <summary>What may be done now.</summary>
-    public GateState State => _state;
+    public ActionGateState State => _state;
 
     /// <summary>Whether the cluster is protected.</summary>
-    public bool IsOpen => _state == GateState.Open;
+    public bool IsOpen => _state == ActionGateState.Open;
 
     /// <summary>The cluster observes after <c>actorha unprotect</c>, so a watchdog that runs may be ours.</summary>
     public bool WasProtected => _wasProtected;
@@ -56,7 +56,7 @@ public sealed class ActionGate
     internal IReadOnlyDictionary<VmName, GivenBackVm> GivenBack { get; private set; } = ClusterState.Empty.GivenBack;
 
     /// <summary>The same drivers behind this gate.</summary>
-    public AgentParts Guard(AgentParts parts) => parts with
+    public AgentDrivers Guard(AgentDrivers parts) => parts with
     {
         Hypervisor = parts.Hypervisor is { } hypervisor ? new GatedHypervisor(hypervisor, this) : null,
         MakeDevice = (name, device, plug) => new GatedDevice(parts.MakeDevice(name, device, plug), this),
@@ -73,10 +73,10 @@ public sealed class ActionGate
         GivenBack = s?.GivenBack ?? GivenBack;
         var next = s switch
         {
-            null or { ConfigNumber: 0 } => GateState.Closed,
-            { Observation: null } => GateState.Open,
-            { Observation: var o } when o.IsGivingBack(self) => GateState.GivingBack,
-            _ => GateState.Closed,
+            null or { ConfigNumber: 0 } => ActionGateState.Closed,
+            { Observation: null } => ActionGateState.Open,
+            { Observation: var o } when o.IsGivingBack(self) => ActionGateState.GivingBack,
+            _ => ActionGateState.Closed,
         };
         if (next == _state) return;
         _state = next;

@@ -52,7 +52,7 @@ internal sealed class GatedHypervisor
 
     public async Task<IReadOnlyList<string>> GiveBackAsync(IReadOnlyList<VmName> autostart, CancellationToken cancel)
     {
-        if (_gate.State != GateState.GivingBack) return [ActionGate.Refusal];
+        if (_gate.State != ActionGateState.GivingBack) return [ActionGate.Refusal];
         return _inner is IObservesVms observes ? await observes.GiveBackAsync(autostart, cancel) : [];
     }
 
@@ -82,10 +82,10 @@ internal sealed class GatedHypervisor
     {
         if (_inner is not IFollowsOperations follows)
             return new(await _inner.FindAsync(cancel), ImmutableDictionary<VmName, VmActivity>.Empty);
-        var wasGivingBack = _gate.State == GateState.GivingBack;
+        var wasGivingBack = _gate.State == ActionGateState.GivingBack;
         var search = await follows.SearchAsync(cancel);
         // Meanwhile the driver is told that no VM is managed, and would list the configured ones as unmanaged.
-        return wasGivingBack || _gate.State == GateState.GivingBack ? search with { Guests = null } : search;
+        return wasGivingBack || _gate.State == ActionGateState.GivingBack ? search with { Guests = null } : search;
     }
 
     public bool IsOtherGuest(VmName vm, HookCall hook) => _inner is IFollowsOperations follows && follows.IsOtherGuest(vm, hook);
@@ -138,10 +138,10 @@ internal sealed class GatedHypervisor
     {
         if (_inner is not IKnowsVms driver) return;
         var state = _gate.State;
-        if (state == GateState.Closed) driver.Confirm(false);
-        if (state == GateState.GivingBack) Know(_gate.GivenBack);
-        if (state == GateState.GivingBack) driver.Know(ImmutableDictionary<VmName, VmDefinition>.Empty);
+        if (state == ActionGateState.Closed) driver.Confirm(false);
+        if (state == ActionGateState.GivingBack) Know(_gate.GivenBack);
+        if (state == ActionGateState.GivingBack) driver.Know(ImmutableDictionary<VmName, VmDefinition>.Empty);
         else if (_configured is not null) driver.Know(_configured);
-        if (state != GateState.Closed) driver.Confirm(_isCurrent);
+        if (state != ActionGateState.Closed) driver.Confirm(_isCurrent);
     }
 }

@@ -11,13 +11,15 @@ internal static class ObserveRoutes
     public static void Map(ApiServer server, AgentContext agent, Func<Task<SiteDto>> site)
     {
         var model = agent.ReadModel;
-        server.Show(ApiContract.Report, () => Task.FromResult(new ReportMapper(model.When).Of(model.Now?.State ?? ClusterState.Empty)));
-        server.Show(ApiContract.Protect, async () =>
+        server.MapGet(
+            ApiContract.Report, () => Task.FromResult(new ObserveReportMapper(model.When).Of(model.Now?.State ?? ClusterState.Empty)));
+        server.MapGet(ApiContract.Protect, async () =>
         {
             var (voters, words) = (await agent.Parts.CountVoters(CancellationToken.None), await site());
-            return model.Now is { } now ? ReadinessMapper.Of(now.State, now.View, voters, words) : new ReadinessDto(false, [], [], []);
+            return model.Now is { } now ? ProtectReadinessMapper.Of(now.State, now.View, voters, words) : new ReadinessDto(
+                false, [], [], []);
         });
-        server.Take<ModeCommand>(ApiContract.Protect, async command => string.IsNullOrWhiteSpace(command.Operator)
+        server.MapPost<ModeCommand>(ApiContract.Protect, async command => string.IsNullOrWhiteSpace(command.Operator)
             ? throw new BadCommandException("operator: found nothing, expected the name of the operator")
             : await agent.Commands.IssueAsync(
                 new Protect(await agent.Parts.CountVoters(CancellationToken.None), command.Operator) { InstallsHooks = true }));

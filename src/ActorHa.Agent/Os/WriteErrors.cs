@@ -11,11 +11,11 @@ public static class WriteErrors
     private const int NoQuota = 122;
 
     /// <summary>Whether an exception, or one of its inner exceptions, reports a full or read-only disk.</summary>
-    public static bool IsSaidBy(Exception? fault) => fault switch
+    public static bool IsDiskUnwritable(Exception? fault) => fault switch
     {
         null => false,
         SocketException { NativeErrorCode: NoSpace or ReadOnly or NoQuota } => true,
         IOException { HResult: NoSpace or ReadOnly or NoQuota } => OperatingSystem.IsLinux(),
-        _ => IsSaidBy(fault.InnerException),
+        _ => IsDiskUnwritable(fault.InnerException),
     };
 }

@@ -10,7 +10,7 @@ namespace ActorHa.Agent.Procedures;
 /// Runs this host's update command, and reboots the host. Requests must be signed with the hosts' key, which a witness does not have.
 /// The command runs in a unit of its own, because it may upgrade ActorHa and so restart this agent.
 /// </summary>
-public sealed class HostUpdater(MemberName self, IReadOnlyList<string> command, IJournalKeys keys, Host machine)
+public sealed class HostUpdater(MemberName self, IReadOnlyList<string> command, IJournalKeys keys, LocalMachine machine)
 {
     /// <summary>Signs a request that was given at this member's socket.</summary>
     public UpdateRequest Sign(ClusterState s, UpdateRequest request)

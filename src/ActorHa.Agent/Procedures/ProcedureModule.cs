@@ -14,15 +14,15 @@ internal static class ProcedureModule
     public static void Register(AgentContext agent, ApiServer server)
     {
         var self = agent.Who.Name;
-        var updater = new HostUpdater(self, agent.Settings.UpdateCommand, agent.Keys, Host.This);
-        var updates = new HostRequests<UpdateRequest, UpdateStateDto>(
+        var updater = new HostUpdater(self, agent.Settings.UpdateCommand, agent.Keys, LocalMachine.This);
+        var updates = new HostRequestForwarder<UpdateRequest, UpdateStateDto>(
             "update", self, UpdateTimeout, request => BlockingWork.RunAsync(() => updater.Answer(State(), request)));
-        server.Take<UpdateRequest, UpdateStateDto>(
+        server.MapPost<UpdateRequest, UpdateStateDto>(
             ApiContract.HostUpdate, request => updates.AskAsync(new(request.Host), updater.Sign(State(), request)));
 
-        var tests = new HostRequests<SelfTestRequest, SelfTestAnswerDto>(
+        var tests = new HostRequestForwarder<SelfTestRequest, SelfTestAnswerDto>(
             "selftest", self, SelfTestTimeout, new SelfTestHost(agent).AnswerAsync);
-        server.Take<SelfTestRequest, SelfTestAnswerDto>(ApiContract.SelfTest, request => tests.AskAsync(new(request.Host), request));
+        server.MapPost<SelfTestRequest, SelfTestAnswerDto>(ApiContract.SelfTest, request => tests.AskAsync(new(request.Host), request));
         agent.ClusterServices.AddRange([updates, tests]);
 
         ClusterState State() => agent.ReadModel.Now?.State ?? ClusterState.Empty;

@@ -25,7 +25,7 @@ internal sealed class ProxmoxTestGuest(MemberSettings settings) : ITestGuest
         File.Delete(image);
         try
         {
-            TestDisk.CreateImage(image);
+            SelfTestDisk.CreateImage(image);
             HostProgram.Text(
                 settings.Proxmox.Qm, "create", Id, "--name", SelfTestRequest.Guest, "--memory", "64",
                 "--smbios1", $"uuid={ITestGuest.Uuid}", "--boot", "order=virtio0",

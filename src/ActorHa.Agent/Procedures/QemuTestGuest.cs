@@ -15,7 +15,7 @@ internal sealed class QemuTestGuest(bool usesLibvirt) : ITestGuest
 
     public string Create(string storage)
     {
-        if (IsDirectory(storage)) TestDisk.CreateImage(DiskPath(storage));
+        if (IsDirectory(storage)) SelfTestDisk.CreateImage(DiskPath(storage));
         else CreateVolume(storage);
         var (disk, hasKvm) = (DiskPath(storage), File.Exists("/dev/kvm"));
         return usesLibvirt
@@ -70,11 +70,11 @@ internal sealed class QemuTestGuest(bool usesLibvirt) : ITestGuest
 
     private void CreateVolume(string pool)
     {
-        HostProgram.Text("virsh", "vol-create-as", $"--pool={pool}", Volume, $"{TestDisk.Mebibytes}M", "--format=raw");
+        HostProgram.Text("virsh", "vol-create-as", $"--pool={pool}", Volume, $"{SelfTestDisk.Mebibytes}M", "--format=raw");
         var path = DiskPath(pool);
         if (!Path.IsPathRooted(path)) throw new IOException($"the volumes of the pool {pool} are neither files nor block devices");
         using var disk = new FileStream(path, FileMode.Open, FileAccess.Write);
-        TestDisk.Format(disk);
+        SelfTestDisk.Format(disk);
         disk.Flush(flushToDisk: true);
     }
 

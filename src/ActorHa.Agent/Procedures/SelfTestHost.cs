@@ -56,7 +56,7 @@ internal sealed class SelfTestHost(AgentContext agent)
             case SelfTestAction.Describe:
                 return new() { Description = [.. DescribeMachine(), .. Guest.Describe(request.Storage)] };
             case SelfTestAction.Read when configured is not null:
-                return new() { Records = TestDisk.Read(Guest.DiskPath(request.Storage), request.From) };
+                return new() { Records = SelfTestDisk.Read(Guest.DiskPath(request.Storage), request.From) };
             case SelfTestAction.Create when configured is null:
                 Create(request);
                 break;

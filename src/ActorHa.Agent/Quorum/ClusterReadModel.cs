@@ -15,22 +15,22 @@ public sealed class ClusterReadModel
     private const int MaxConfigurationText = 2 << 20;
     private readonly Queue<ConfigurationApplied> _configurations = new();
     private readonly Lock _lock = new();
-    private readonly Queue<LearnedEntry> _entries = new();
+    private readonly Queue<CachedJournalEntry> _entries = new();
     private readonly Dictionary<long, DateTimeOffset> _when = [];
     private readonly Dictionary<long, JournalEntry> _recalled = [];
     private long _newest;
     private long _entryBytes;
-    private Snapshot? _now;
-    private Snapshot? _first;
+    private DecisionSnapshot? _now;
+    private DecisionSnapshot? _first;
 
     /// <summary>The newest snapshot; null before the decision loop's first run.</summary>
-    public Snapshot? Now => Volatile.Read(ref _now);
+    public DecisionSnapshot? Now => Volatile.Read(ref _now);
 
     /// <summary>The state of a configured cluster, while a majority confirms that it is the newest; otherwise null.</summary>
     public ClusterState? Confirmed => Now is { View.Quorate: true, ReadOnly: null, State: { ConfigNumber: > 0 } state } ? state : null;
 
     /// <summary>The state when this agent had first read the whole journal, before it recorded anything; null until then.</summary>
-    public Snapshot? First => Volatile.Read(ref _first);
+    public DecisionSnapshot? First => Volatile.Read(ref _first);
 
     /// <summary>The newest configurations that were stored whole, with their texts; oldest first.</summary>
     public IReadOnlyList<ConfigurationApplied> Configurations()
@@ -41,7 +41,7 @@ public sealed class ClusterReadModel
     /// <summary>Publishes a snapshot.</summary>
     /// <param name="snapshot">The state after a run of the decision loop.</param>
     /// <param name="hasRead">False while the journal is still being read for the first time.</param>
-    public void Show(Snapshot snapshot, bool hasRead = true)
+    public void Publish(DecisionSnapshot snapshot, bool hasRead = true)
     {
         Volatile.Write(ref _now, snapshot);
         if (hasRead && _first is null) Volatile.Write(ref _first, snapshot);
@@ -60,7 +60,7 @@ public sealed class ClusterReadModel
             }
 
             _newest = entry.Index;
-            _entries.Enqueue(new LearnedEntry(Light(entry), learned) { Bytes = LightSize(entry, bytes) });
+            _entries.Enqueue(new CachedJournalEntry(WithoutConfigText(entry), learned) { Bytes = LightSize(entry, bytes) });
             _entryBytes += LightSize(entry, bytes);
             foreach (var applied in entry.Events.OfType<ConfigurationApplied>().Where(c => c.Patch is null)) KeepText(applied);
             _when[entry.Index] = entry.When;
@@ -77,22 +77,22 @@ public sealed class ClusterReadModel
             _configurations.Dequeue();
     }
 
-    /// <summary>The size of <see cref="Light"/>, given the entry's stored size.</summary>
+    /// <summary>The size of <see cref="WithoutConfigText"/>, given the entry's stored size.</summary>
     internal static int LightSize(JournalEntry entry, int bytes) =>
-        entry.Events.Any(e => e is ConfigurationApplied) ? JournalCodec.Encode(Light(entry)).Length : bytes;
+        entry.Events.Any(e => e is ConfigurationApplied) ? JournalCodec.Encode(WithoutConfigText(entry)).Length : bytes;
 
     /// <summary>
     /// Returns an entry without its configuration's text. A thousand texts of a megabyte would not fit into the heap, and the history
     /// shows only their hashes.
     /// </summary>
-    internal static JournalEntry Light(JournalEntry entry) => !entry.Events.Any(e => e is ConfigurationApplied) ? entry
+    internal static JournalEntry WithoutConfigText(JournalEntry entry) => !entry.Events.Any(e => e is ConfigurationApplied) ? entry
         : entry with
         {
             Events = [.. entry.Events.Select(e => e is ConfigurationApplied c ? c with { Text = "", Config = ClusterConfig.None } : e)],
         };
 
     /// <summary>The entries after an index, or else the newest ones, oldest first.</summary>
-    public IReadOnlyList<LearnedEntry> Entries(long? after, int limit)
+    public IReadOnlyList<CachedJournalEntry> Entries(long? after, int limit)
     {
         lock (_lock) return after is { } a ? [.. _entries.Where(e => e.Entry.Index > a).Take(limit)] : [.. _entries.TakeLast(limit)];
     }
@@ -100,7 +100,7 @@ public sealed class ClusterReadModel
     /// <summary>Replaces the set of older entries that are kept because the state refers to them.</summary>
     public void Recall(IEnumerable<JournalEntry> entries)
     {
-        var known = entries.Select(Light).ToList();
+        var known = entries.Select(WithoutConfigText).ToList();
         lock (_lock)
         {
             _recalled.Clear();
@@ -142,12 +142,12 @@ public sealed class ClusterReadModel
 }
 
 /// <summary>An entry, and when this member learned that it is committed (its own wall clock, for people).</summary>
-public sealed record LearnedEntry(JournalEntry Entry, DateTimeOffset Learned)
+public sealed record CachedJournalEntry(JournalEntry Entry, DateTimeOffset Learned)
 {
     /// <summary>The size with which it counts against <see cref="ClusterReadModel.MaxEntryBytes"/>.</summary>
     internal int Bytes { get; init; }
 }
 
 /// <summary>The decision loop's state after its last run, for other threads to read.</summary>
-public sealed record Snapshot(
+public sealed record DecisionSnapshot(
     ClusterState State, JournalHead Head, long Newest, View View, IReadOnlyList<Refusal> Refusals, string? ReadOnly);

@@ -30,7 +30,7 @@ public sealed class DecisionModule : IDisposable
             Guests = vms.Guests,
         };
         fencing.OnDevicesChanged = _workers.CheckFencing;
-        var seen = new SeenHead(agent.Settings.StateDir);
+        var seen = new JournalHeadFile(agent.Settings.StateDir);
         var view = FirstView(agent.Who) with { CanMigrate = parts.Hypervisor is IMigratesVms, Keys = agent.Keys };
         var engine = new DecisionEngine(view, seen.Read());
         agent.OnNewHead += head => _ = seen.Keep(head);
@@ -38,13 +38,13 @@ public sealed class DecisionModule : IDisposable
         agent.Alarms.Add(() => agent.Actors.Alarms.Concat(seen.Alarms));
         agent.Jobs.Add("journal watch", stop => parts.Journal.WatchAsync(() => agent.Commands.Tell(new JournalWoken()), stop));
 
-        var quorumParts = new QuorumParts(
+        var quorumParts = new QuorumActorDependencies(
             parts.Journal, _workers, agent.Commands, agent.ReadModel, agent.OnNewHead, agent.OnTurn, () => DateTimeOffset.UtcNow)
         {
             Checkpoints = parts.Checkpoints,
             Gate = agent.Gate,
-            Notes = monitors.PeerAlarms,
-            NearlyFull = () => StoreAlarms.WhyNearlyFull(parts.Figures.Members),
+            PeerAlarms = monitors.PeerAlarms,
+            NearlyFull = () => EtcdAlarms.WhyNearlyFull(parts.Figures.Members),
         };
         var log = agent.Logs.CreateLogger("quorum");
         var quorum = actors.ActorOf(Props.Create(() => new QuorumActor(engine, quorumParts, log)), "quorum");

@@ -53,8 +53,8 @@ public static class FailoverCode
         typeof(FenceExecutor), typeof(FencerActor), typeof(FencePlugs), typeof(Placer), typeof(VmLifecycle), typeof(VmSupervisorActor),
         typeof(CommandGateway), typeof(StorageAuthority),
         Rules("FenceRules"), Rules("LostHosts"), Rules("OpenFence"), Rules("SilentHost"), Rules("VmRules"),
-        Driver("Storage.HostStorage"), Driver("Hypervisors.Processes.Native"), Driver("Hypervisors.Processes.Spawn"),
-        Driver("Hypervisors.Qemu.CommandLine"), Driver("Hypervisors.Processes.SingleFlightWorker`1").MakeGenericType(typeof(object)),
+        Driver("Storage.HostStorage"), Driver("Hypervisors.Processes.LinuxNative"), Driver("Hypervisors.Processes.DetachedProcess"),
+        Driver("Hypervisors.Qemu.QemuCommandLine"), Driver("Hypervisors.Processes.SingleFlightWorker`1").MakeGenericType(typeof(object)),
     ];
 
     private static Type Rules(string name) => typeof(Placer).Assembly.GetType($"ActorHa.Core.{name}", throwOnError: true)!;

@@ -38,7 +38,7 @@ public static class DoctorModule
         {
             if (agent.ReadModel.Now is not { State: { ConfigNumber: > 0 } state, View: var view }) return;
             var self = agent.Who.Name;
-            var machine = CheckedMachine.Of(Host.This, agent.Settings, state.Config) with
+            var machine = CheckedMachine.Of(LocalMachine.This, agent.Settings, state.Config) with
             {
                 Interface = card.Value,
                 LinkInterfaces = LinkInterfaces(LinkPlan.Of(state.Config), self),
@@ -64,7 +64,7 @@ public static class DoctorModule
 
     private static IEnumerable<FindingDto> Trust(AgentContext agent, ClusterState s)
     {
-        var files = new SetupFiles(Host.This);
+        var files = new SetupFiles(LocalMachine.This);
         if (s.Trust?.Key is not null || !files.AreUsedBy(agent.Settings) || !File.Exists(files.Peers)) yield break;
         yield return new(
             "trust",

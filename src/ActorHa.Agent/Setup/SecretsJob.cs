@@ -15,7 +15,7 @@ namespace ActorHa.Agent.Setup;
 /// </summary>
 internal sealed class SecretsJob(AgentContext agent, SetupFiles files, HeartbeatThread heartbeats, ILogger log)
 {
-    private readonly RotationFiles _rotation = new(files, agent.Settings);
+    private readonly SecretRotationFiles _rotation = new(files, agent.Settings);
     private readonly MemberName _self = agent.Who.Name;
     private (string Key, RotationStep Step)? _done;
     private string? _obstacle;
@@ -107,7 +107,7 @@ internal sealed class SecretsJob(AgentContext agent, SetupFiles files, Heartbeat
             _rotation.Do(rotation.Step);
             Load();
             // etcd reads its certificate for each connection, but its CAs only at its start. The restart also closes open connections.
-            if (rotation.Step != RotationStep.Use && Host.This.Run("systemctl", ["restart", "actorha-etcd"]) is { } why)
+            if (rotation.Step != RotationStep.Use && LocalMachine.This.Run("systemctl", ["restart", "actorha-etcd"]) is { } why)
                 throw new IOException(why);
         });
         _done = (rotation.Key, rotation.Step);

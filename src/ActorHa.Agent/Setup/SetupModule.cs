@@ -21,7 +21,7 @@ public sealed class SetupModule
     private static readonly TimeSpan LookAtCertificate = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan LookAtOthers = TimeSpan.FromSeconds(10);
 
-    private readonly SetupFiles _files = new(Host.This);
+    private readonly SetupFiles _files = new(LocalMachine.This);
     private readonly TimeProvider _time = TimeProvider.System;
     private readonly AgentContext _agent;
     private readonly ILogger _log;
@@ -60,7 +60,7 @@ public sealed class SetupModule
     /// <summary>Listens for as long as a token is valid, and always on a host that distributes secrets.</summary>
     private async Task ServeAsync(CancellationToken stop)
     {
-        var tokens = new TokenStore(_files, _time);
+        var tokens = new JoinTokenStore(_files, _time);
         bool IsOpen() => (_agent.Who.IsHost && _agent.ReadModel.Now?.State.Trust is not null) || tokens.IsOpen;
         if (!IsOpen()) return;
         var address = _agent.Settings.Heartbeat.Listen.Address;
@@ -96,7 +96,7 @@ public sealed class SetupModule
         if (!peers.ToHashSet().SetEquals(known) && _files.WritePeers(peers))
         {
             SetupLog.Done(_log, $"the other members are now {string.Join(", ", peers.Select(p => p.Name))}: the agent restarts");
-            if (Host.This.Run("systemctl", ["restart", "--no-block", "actorha-agent"]) is { } why) throw new IOException(why);
+            if (LocalMachine.This.Run("systemctl", ["restart", "--no-block", "actorha-agent"]) is { } why) throw new IOException(why);
         }
 
         _membership = membership;

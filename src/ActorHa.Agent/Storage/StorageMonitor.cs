@@ -13,7 +13,7 @@ namespace ActorHa.Agent.Storage;
 /// <param name="tell">Sends the findings to the decision loop.</param>
 /// <param name="time">The clock.</param>
 public sealed class StorageMonitor(
-    MemberName self, IUsesStorage storage, ClusterReadModel readModel, Action<StorageSaid> tell, TimeProvider time)
+    MemberName self, IUsesStorage storage, ClusterReadModel readModel, Action<StorageReported> tell, TimeProvider time)
 {
     private const int MaxAtOnce = 4;
 
@@ -62,13 +62,13 @@ public sealed class StorageMonitor(
     }
 
     private bool IsOfInterest(ClusterState s, VmName vm) =>
-        s.Config.Vms.GetValueOrDefault(vm)?.MayRunOn(self) == true || s.Owns(self, vm) || ReplicaHosts.AreFollowed(s, vm);
+        s.Config.Vms.GetValueOrDefault(vm)?.MayRunOn(self) == true || s.Owns(self, vm) || ZfsReplicaHosts.AreFollowed(s, vm);
 
     private async Task<DiskFacts> LookAtAsync(VmName vm, Subject subject, CancellationToken cancel)
     {
         var definition = subject.Definition;
         var facts = await storage.LookAtDisksAsync(vm, definition, cancel);
-        if (readModel.Now is { State: var s } && Replicas.IsLeftPrimary(s, self, vm, facts))
+        if (readModel.Now is { State: var s } && DrbdCopies.IsLeftPrimary(s, self, vm, facts))
             await storage.ReleaseDisksAsync(vm, definition, cancel);
         if (subject.Replication is null || storage is not IReplicatesDisks replicates) return facts;
         return facts with { Replication = await replicates.LookAtReplicationAsync(vm, definition, cancel) };
@@ -76,7 +76,7 @@ public sealed class StorageMonitor(
 
     private Subject SubjectOf(ClusterState s, VmName vm, VmConfig config)
     {
-        long? replication = ReplicaHosts.AreFollowed(s, vm) ? s.Vm(vm).Replication?.Changed ?? 0 : null;
+        long? replication = ZfsReplicaHosts.AreFollowed(s, vm) ? s.Vm(vm).Replication?.Changed ?? 0 : null;
         var hasReported = s.Vm(vm).Copies.ContainsKey(self);
         return new(new(config.Driver, config.Definition), s.Vm(vm).Since, s.Config.Policies, replication, hasReported);
     }

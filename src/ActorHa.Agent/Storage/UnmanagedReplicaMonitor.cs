@@ -3,7 +3,7 @@ using ActorHa.Ports;
 
 namespace ActorHa.Agent.Storage;
 
-/// <summary>Looks at the DRBD resources that the journal has, but no configured VM. See <see cref="Replicas.Unmanaged"/>.</summary>
+/// <summary>Looks at the DRBD resources that the journal has, but no configured VM. See <see cref="DrbdCopies.Unmanaged"/>.</summary>
 internal sealed class UnmanagedReplicaMonitor(IUsesStorage storage, TimeProvider time)
 {
     /// <summary>The journal never forgets a resource, so those that this host does not have are looked for seldom.</summary>
@@ -18,7 +18,7 @@ internal sealed class UnmanagedReplicaMonitor(IUsesStorage storage, TimeProvider
     /// <summary>Begins a look if one is due, and waits for it at most so long. True = there are new facts.</summary>
     public async Task<bool> LookAsync(ClusterState s, TimeSpan timeout, CancellationToken cancel)
     {
-        var resources = Replicas.Unmanaged(s).ToList();
+        var resources = DrbdCopies.Unmanaged(s).ToList();
         var isOld = time.GetElapsedTime(_last.At) >= (Facts.Replicas.IsEmpty ? Otherwise : WhileFound);
         var isDue = !resources.SequenceEqual(_last.Resources) || (resources.Count > 0 && isOld);
         if (_look is null && isDue) (_last, _look) = ((resources, time.GetTimestamp()), LookAtAsync(resources, s.Index, cancel));

@@ -25,7 +25,7 @@ public sealed class VmModule
 
         var prerequisites = new VmPrerequisiteMonitor(self, hypervisor, agent.ReadModel, agent.Commands.Tell, TimeProvider.System);
         var failover = Failover = new FailoverCheck(self, hypervisor, agent.ReadModel, TimeProvider.System) { Tell = agent.Commands.Tell };
-        var edits = new EditFollower(
+        var edits = new LibvirtEditFollower(
             self, () => agent.ReadModel.Now is { } now ? (now.State, now.View) : null, agent.Commands.IssueAsync, TimeProvider.System);
         agent.Jobs.Add("edited definitions", edits.RunAsync);
         agent.Alarms.Add(() => edits.Alarms, AlarmTargets.People | AlarmTargets.Log | AlarmTargets.Peers);

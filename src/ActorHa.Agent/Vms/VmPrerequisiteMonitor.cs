@@ -16,7 +16,7 @@ namespace ActorHa.Agent.Vms;
 /// <param name="tell">Sends the decision loop what each failed VM lacks.</param>
 /// <param name="time">The clock.</param>
 public sealed class VmPrerequisiteMonitor(
-    MemberName self, IHypervisor hypervisor, ClusterReadModel readModel, Action<LacksSaid> tell, TimeProvider time)
+    MemberName self, IHypervisor hypervisor, ClusterReadModel readModel, Action<MissingResourcesReported> tell, TimeProvider time)
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
     private bool _told;
@@ -33,7 +33,7 @@ public sealed class VmPrerequisiteMonitor(
             if (s.Vm(vm) is { Wanted: true } state && state.GaveUpOn.Contains(self) && !s.IsOwned(vm))
                 missing[vm] = await LacksAsync(hypervisor, vm, new VmDefinition(config.Driver, config.Definition), cancel);
         // A last, empty report clears the previous one.
-        if (missing.Count > 0 || _told) tell(new LacksSaid(missing.ToImmutable()));
+        if (missing.Count > 0 || _told) tell(new MissingResourcesReported(missing.ToImmutable()));
         _told = missing.Count > 0;
     }
 

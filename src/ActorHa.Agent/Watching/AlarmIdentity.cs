@@ -8,11 +8,11 @@ namespace ActorHa.Agent.Watching;
 public static partial class AlarmIdentity
 {
     /// <summary>Only so much of a subject counts, and is passed on to other members.</summary>
-    public const int LongestSubject = 100;
+    public const int MaxSubjectLength = 100;
 
     /// <summary>The same text for as long as the alarm lasts, on every member.</summary>
     public static string KeyOf(AlarmDto alarm) =>
-        $"{alarm.Name}/{(alarm.Subject is { } subject ? PlainText.Short(subject, LongestSubject) : Of(alarm.Because))}";
+        $"{alarm.Name}/{(alarm.Subject is { } subject ? PlainText.Short(subject, MaxSubjectLength) : Of(alarm.Because))}";
 
     /// <summary>Masks the numbers and timestamps in an alarm's text. Names keep their digits, so pve1 differs from pve2.</summary>
     public static string Of(string because) => Figures().Replace(because, "#");

@@ -108,8 +108,8 @@ public sealed class CertificateMonitor
     /// </summary>
     private static List<CertificateTerm> Signers(X509Certificate2 own, string file)
     {
-        var authorities = AuthorityFile.Read(File.ReadAllBytes(file));
-        using var chain = new X509Chain { ChainPolicy = AuthorityFile.Trust(authorities) };
+        var authorities = CaCertificateFile.Read(File.ReadAllBytes(file));
+        using var chain = new X509Chain { ChainPolicy = CaCertificateFile.Trust(authorities) };
         chain.ChainPolicy.DisableCertificateDownloads = true;
         if (authorities.Count > 1) _ = chain.Build(own);
         var links = chain.ChainElements.Select(link => link.Certificate).ToList();

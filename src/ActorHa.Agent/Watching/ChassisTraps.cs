@@ -17,7 +17,7 @@ public sealed class ChassisTraps(TimeProvider time, ILogger log)
     /// <summary>The minimum time between two hints for one chassis, which keeps a flood of traps out of the mailboxes.</summary>
     private static readonly TimeSpan HintAgain = TimeSpan.FromMilliseconds(100);
 
-    private readonly LookNow _look = new();
+    private readonly PowerChangeHinted _look = new();
     private readonly Dictionary<IPAddress, long> _last = [];
     private volatile FrozenDictionary<IPAddress, IActorRef[]> _watchers = FrozenDictionary<IPAddress, IActorRef[]>.Empty;
     private (ClusterConfig? Config, int Watchers) _known;

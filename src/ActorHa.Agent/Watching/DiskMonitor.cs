@@ -8,7 +8,7 @@ namespace ActorHa.Agent.Watching;
 /// <param name="Path">The folder's path.</param>
 /// <param name="Use">Describes the folder's content in alarms.</param>
 /// <param name="IsOwn">The agent itself writes there.</param>
-public sealed record NeededFolder(string Path, string Use, bool IsOwn);
+public sealed record MonitoredFolder(string Path, string Use, bool IsOwn);
 
 /// <summary>
 /// Checks that the folders which a member needs are writable and have free space. It warns early, because etcd exits when its disk is
@@ -17,7 +17,7 @@ public sealed record NeededFolder(string Path, string Use, bool IsOwn);
 /// <param name="member">This member.</param>
 /// <param name="folders">The folders to check.</param>
 /// <param name="look">Returns a folder's file system, or null if that is unknown. By default it asks the kernel.</param>
-public sealed class DiskMonitor(MemberName member, IReadOnlyList<NeededFolder> folders, Func<string, FileSystem?>? look = null)
+public sealed class DiskMonitor(MemberName member, IReadOnlyList<MonitoredFolder> folders, Func<string, FileSystem?>? look = null)
 {
     private const long MiB = 1 << 20;
     private const long MinReserve = 200 * MiB;
@@ -63,7 +63,7 @@ public sealed class DiskMonitor(MemberName member, IReadOnlyList<NeededFolder> f
         }
     }
 
-    private AlarmDto? Judge(FileSystem disk, IReadOnlyList<NeededFolder> on)
+    private AlarmDto? Judge(FileSystem disk, IReadOnlyList<MonitoredFolder> on)
     {
         var subject = $"{disk.Mount} of {member}";
         var what = $"{subject} ({string.Join(", ", on.Select(f => f.Use).Distinct())})";

@@ -15,7 +15,7 @@ namespace ActorHa.Agent.Watching;
 public sealed class EtcdHealthMonitor(IPeerProbe probe, IReadOnlyCollection<MemberName> voters, TimeProvider time)
 {
     /// <summary>A silence of this length raises an alarm.</summary>
-    public static readonly TimeSpan Long = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan AlarmAfter = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(2);
@@ -26,9 +26,9 @@ public sealed class EtcdHealthMonitor(IPeerProbe probe, IReadOnlyCollection<Memb
     /// <summary>The members that have an etcd member.</summary>
     public IReadOnlyCollection<MemberName> Voters => voters;
 
-    /// <summary>The voters that have been silent for longer than <see cref="Long"/>, each with its time.</summary>
+    /// <summary>The voters that have been silent for longer than <see cref="AlarmAfter"/>, each with its time.</summary>
     public IEnumerable<(MemberName Voter, TimeSpan For)> Silent =>
-        _answered.OrderBy(a => a.Key).Select(a => (a.Key, time.GetElapsedTime(a.Value))).Where(a => a.Item2 > Long);
+        _answered.OrderBy(a => a.Key).Select(a => (a.Key, time.GetElapsedTime(a.Value))).Where(a => a.Item2 > AlarmAfter);
 
     /// <summary>
     /// The voters that have missed two probes in a row. The forecast does not count on them, long before they are an alarm.

@@ -56,14 +56,14 @@ public sealed class MonitorModule
         foreach (var (name, job) in agent.Parts.StoreJobs) agent.Jobs.Add(name, job);
         agent.Jobs.Add("etcd health", health.RunAsync);
         agent.Alarms.Add(() => agent.ReadModel.Now is { } now ? health.Alarms(now.View) : []);
-        agent.Alarms.Add(() => StoreAlarms.Of(metrics.Members), Logged);
-        agent.Alarms.Add(() => StoreAlarms.Behind(self, others.Length, metrics.LargeLost) is { } alarm ? [alarm] : [], Logged);
+        agent.Alarms.Add(() => EtcdAlarms.Of(metrics.Members), Logged);
+        agent.Alarms.Add(() => EtcdAlarms.Behind(self, others.Length, metrics.LargeLost) is { } alarm ? [alarm] : [], Logged);
         return health;
     }
 
-    private static List<NeededFolder> NeededFolders(MemberSettings settings)
+    private static List<MonitoredFolder> NeededFolders(MemberSettings settings)
     {
-        List<NeededFolder> all =
+        List<MonitoredFolder> all =
         [
             new(settings.Etcd.DataDir, "etcd's data", IsOwn: false),
             new(settings.StateDir, "the agent's state", IsOwn: true),

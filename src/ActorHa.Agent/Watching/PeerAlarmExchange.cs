@@ -129,7 +129,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         alarm.Name,
         PlainText.Short(alarm.Because, MaxAlarmLength),
         alarm.Since,
-        Subject: alarm.Subject is null ? null : PlainText.Short(alarm.Subject, AlarmIdentity.LongestSubject));
+        Subject: alarm.Subject is null ? null : PlainText.Short(alarm.Subject, AlarmIdentity.MaxSubjectLength));
 
     private Note NoteOf(string sign, List<Item> items)
     {

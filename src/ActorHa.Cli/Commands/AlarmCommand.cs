@@ -6,7 +6,7 @@ namespace ActorHa.Cli.Commands;
 /// <summary><c>actorha alarm</c> prints an alarm's runbook. It needs no agent.</summary>
 internal static class AlarmCommand
 {
-    public static int Run(Call call, string? name)
+    public static int Run(CommandContext call, string? name)
     {
         var page = name is null ? null : Named(name);
         if (name is not null && page is null)
@@ -14,7 +14,7 @@ internal static class AlarmCommand
             call.Terminal.Error.WriteLine($"actorha: there is no alarm {Terminal.Plain(name)}: {Guess(name)}");
             return ExitCodes.Bad;
         }
-        foreach (var line in PlainPage.Of(AlarmPages.Read(page), call.Terminal.Width)) call.Terminal.Out.WriteLine(line);
+        foreach (var line in MarkdownPageRenderer.Of(AlarmPages.Read(page), call.Terminal.Width)) call.Terminal.Out.WriteLine(line);
         return ExitCodes.Ok;
     }
 

@@ -14,7 +14,7 @@ internal static class ClusterCommands
 
     /// <param name="act">Gives a command its action.</param>
     /// <param name="length">The option for a duration.</param>
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act, Option<string?> length)
+    public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act, Option<string?> length)
     {
         var hold = new Option<bool>("--hold") { Description = "Stay stopped when the hosts have booted again" };
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
@@ -35,7 +35,7 @@ internal static class ClusterCommands
         };
     }
 
-    private static async Task<int> StopAsync(Call call, ClusterStopCommand command, bool yes)
+    private static async Task<int> StopAsync(CommandContext call, ClusterStopCommand command, bool yes)
     {
         if (!yes && await call.ConfirmAsync(ApiContract.ClusterStop, command, "Shut down all VMs on all hosts?") is { } end) return end;
         var result = await call.Agent.PostAsync(ApiContract.ClusterStop, command, call.Cancel);
@@ -54,7 +54,7 @@ internal static class ClusterCommands
             {
                 var vms = string.Join(", ", left.Select(vm => $"{vm.Name} on {vm.Host}"));
                 await call.Terminal.Error.WriteLineAsync($"not stopped: {vms}: {why}");
-                return ExitCodes.NotWell;
+                return ExitCodes.NeedsAttention;
             }
             await Task.Delay(Pause, call.Terminal.Clock, call.Cancel);
         }

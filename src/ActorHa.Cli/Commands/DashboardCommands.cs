@@ -10,7 +10,7 @@ namespace ActorHa.Cli.Commands;
 /// <summary><c>actorha dashboard</c>.</summary>
 internal static class DashboardCommands
 {
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var output = FileArguments.Option("--output", "FILE", "Where the hash is written (default: /etc/actorha/dashboard.password)");
         var password = new Command("password", "Set this member's dashboard password; it is asked, or read from standard input") { output };
@@ -20,7 +20,7 @@ internal static class DashboardCommands
         return new("dashboard", "Manage the dashboard") { password, User(act), token };
     }
 
-    private static Command User(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    private static Command User(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var name = new Argument<string>("NAME") { Description = "User name" };
         var acts = new Option<bool>("--operator") { Description = "The user may use the buttons, and not only look" };
@@ -32,12 +32,12 @@ internal static class DashboardCommands
         act(remove, (call, parsed) => SendAsync(call, parsed, null, null));
         return new("user", "Manage the dashboard's users, which are the same on all members") { list, set, remove };
 
-        Task<int> SendAsync(Call call, ParseResult parsed, string? role, string? hash) => call.SendAsync(
+        Task<int> SendAsync(CommandContext call, ParseResult parsed, string? role, string? hash) => call.SendAsync(
             ApiContract.DashboardUsers,
             new DashboardUserCommand(parsed.GetRequiredValue(name).ToLowerInvariant(), role, hash, call.Terminal.Operator));
     }
 
-    private static async Task<int> ListAsync(Call call)
+    private static async Task<int> ListAsync(CommandContext call)
     {
         var users = await call.Agent.GetAsync<SortedDictionary<string, string>>(ApiContract.DashboardUsers, call.Cancel);
         var lines = TextTable.Lines([["USER", "ROLE"], .. users.Select(user => new[] { user.Key, user.Value })]);
@@ -45,7 +45,7 @@ internal static class DashboardCommands
         return ExitCodes.Ok;
     }
 
-    private static async Task<int> NewTokenAsync(Call call)
+    private static async Task<int> NewTokenAsync(CommandContext call)
     {
         // A random token cannot be guessed, so its hash need not be slow.
         var token = RandomNumberGenerator.GetHexString(40, lowercase: true);
@@ -58,7 +58,7 @@ internal static class DashboardCommands
     }
 
     private static string AskHash(Terminal terminal) =>
-        $"{PasswordHash.Of(NewPassword.Ask(terminal, PasswordHash.Shortest, PasswordHash.Longest))}";
+        $"{PasswordHash.Of(NewPasswordPrompt.Ask(terminal, PasswordHash.MinLength, PasswordHash.MaxLength))}";
 
     private static int SetPassword(Terminal terminal, string? output)
     {

@@ -7,7 +7,7 @@ internal static class EvacuateCommands
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    public static async Task<int> RunAsync(Call call)
+    public static async Task<int> RunAsync(CommandContext call)
     {
         var result = await call.Agent.PostAsync(ApiContract.HostEvacuate, new EvacuateCommand("system"), call.Cancel);
         var code = await call.TellAsync(result);

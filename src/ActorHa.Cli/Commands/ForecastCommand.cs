@@ -9,7 +9,7 @@ internal static class ForecastCommand
 {
     private static readonly JsonSerializerOptions Indented = new(ApiContract.Json) { WriteIndented = true };
 
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var host = new Argument<string?>("HOST") { Description = "Only this host", Arity = ArgumentArity.ZeroOrOne };
         var json = new Option<bool>("--json") { Description = "Print JSON" };
@@ -19,7 +19,7 @@ internal static class ForecastCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(Call call, string? host, bool json)
+    private static async Task<int> RunAsync(CommandContext call, string? host, bool json)
     {
         var forecast = await call.Agent.GetAsync<ForecastDto>(ApiContract.Forecast, call.Cancel);
         if (host is not null)
@@ -32,7 +32,7 @@ internal static class ForecastCommand
 
         if (json) await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(forecast, Indented));
         else foreach (var line in Lines(forecast)) await call.Terminal.Out.WriteLineAsync(Terminal.Plain(line));
-        return forecast.Complete ? ExitCodes.Ok : ExitCodes.NotWell;
+        return forecast.Complete ? ExitCodes.Ok : ExitCodes.NeedsAttention;
     }
 
     private static IEnumerable<string> Lines(ForecastDto forecast)

@@ -5,7 +5,7 @@ namespace ActorHa.Cli.Commands;
 /// <summary><c>actorha journal accept</c>: the operator accepts a journal that was restored from a backup.</summary>
 internal static class JournalAcceptCommands
 {
-    public static async Task<int> RunAsync(Call call)
+    public static async Task<int> RunAsync(CommandContext call)
     {
         var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
         string[] lines =
@@ -16,7 +16,7 @@ internal static class JournalAcceptCommands
             "If a member with newer data is left, bring that one back instead (runbook read-only).",
         ];
         foreach (var line in lines) await call.Terminal.Out.WriteLineAsync(Terminal.Plain(line));
-        return await TypedName.AskAsync(call, $"If the newer entries of the cluster {status.Cluster} are permanently lost",
+        return await TypedNameConfirmation.AskAsync(call, $"If the newer entries of the cluster {status.Cluster} are permanently lost",
             status.Cluster) is { } typed
             ? await call.SendAsync(ApiContract.JournalAccept, new JournalAcceptCommand(typed, call.Terminal.Operator))
             : ExitCodes.Bad;

@@ -9,7 +9,7 @@ internal static class MemberReportQuery
 
     /// <summary>Requests the agent's status and the reports together, and waits at most a second longer for the reports.</summary>
     /// <returns>The status, and the reports; those are null if the agent does not support the request, or is too busy.</returns>
-    public static async Task<(StatusDto Status, SiteDto? Site)> WithStatusAsync(Call call)
+    public static async Task<(StatusDto Status, SiteDto? Site)> WithStatusAsync(CommandContext call)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(call.Cancel);
         var reports = AskAsync(call, deadline.Token);
@@ -26,7 +26,7 @@ internal static class MemberReportQuery
         }
     }
 
-    private static async Task<SiteDto?> AskAsync(Call call, CancellationToken deadline)
+    private static async Task<SiteDto?> AskAsync(CommandContext call, CancellationToken deadline)
     {
         try
         {

@@ -6,7 +6,7 @@ namespace ActorHa.Cli.Commands;
 /// <param name="call">The command's run.</param>
 /// <param name="order">The move.</param>
 /// <param name="toTheEnd">Follow it until it is over; otherwise only until it is known to be live.</param>
-internal sealed class MoveWatcher(Call call, VmCommand order, bool toTheEnd)
+internal sealed class MoveWatcher(CommandContext call, VmCommand order, bool toTheEnd)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 

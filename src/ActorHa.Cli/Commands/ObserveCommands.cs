@@ -15,7 +15,7 @@ internal static class ObserveCommands
     /// <summary>A host that is up needs seconds. One that is down finishes when it is back.</summary>
     private static readonly TimeSpan GiveBackWithin = TimeSpan.FromMinutes(2);
 
-    public static IEnumerable<Command> Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public static IEnumerable<Command> Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var json = new Option<bool>("--json") { Description = "Print JSON" };
         var report = new Command("report", "Show what ActorHa would have done in observe mode") { json };
@@ -30,7 +30,7 @@ internal static class ObserveCommands
         static Option<bool> Yes() => new("--yes") { Description = "Do not ask for confirmation" };
     }
 
-    private static async Task<int> ReportAsync(Call call, bool json)
+    private static async Task<int> ReportAsync(CommandContext call, bool json)
     {
         var report = await call.Agent.GetAsync<ReportDto>(ApiContract.Report, call.Cancel);
         if (json) await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(report, Indented));
@@ -38,7 +38,7 @@ internal static class ObserveCommands
         return ExitCodes.Ok;
     }
 
-    private static async Task<int> ProtectAsync(Call call, bool yes)
+    private static async Task<int> ProtectAsync(CommandContext call, bool yes)
     {
         var began = call.Terminal.Clock.GetTimestamp();
         var found = await call.Agent.GetAsync<ReadinessDto>(ApiContract.Protect, call.Cancel);
@@ -61,7 +61,7 @@ internal static class ObserveCommands
         return code == ExitCodes.Ok && found.AwaitsHooks ? await HookWaiter.WaitAsync(call) : code;
     }
 
-    private static async Task<int> UnprotectAsync(Call call, bool yes)
+    private static async Task<int> UnprotectAsync(CommandContext call, bool yes)
     {
         const string question = "Give all VMs back to their hypervisors? They keep running, but no longer fail over.";
         if (!yes && !call.Terminal.Confirm(question)) return ExitCodes.Bad;
@@ -85,19 +85,19 @@ internal static class ObserveCommands
     private static bool AreAllDown(StatusDto status) =>
         status.GivingBack?.All(host => status.Members.Any(m => m.Name == host && m.Verdict == "powered-off")) == true;
 
-    private static async Task<int> UnfinishedAsync(Call call, StatusDto status)
+    private static async Task<int> UnfinishedAsync(CommandContext call, StatusDto status)
     {
         var hosts = Terminal.Plain(string.Join(", ", status.GivingBack ?? ["the cluster"]));
         await call.Terminal.Error.WriteLineAsync(
             $"actorha: not finished on {hosts}. A host that is down finishes when its agent runs again; on one that is up, "
             + "actorha status says what is left. Run actorha unprotect again to wait for it.");
-        return ExitCodes.NotWell;
+        return ExitCodes.NeedsAttention;
     }
 
     private static IEnumerable<string> List(string title, IReadOnlyList<string> items) =>
         items.Count == 0 ? [] : [title, .. items.Select(item => $"  {item}")];
 
-    private static async Task SayAsync(Call call, IEnumerable<string> lines)
+    private static async Task SayAsync(CommandContext call, IEnumerable<string> lines)
     {
         foreach (var line in lines) await call.Terminal.Out.WriteLineAsync(Terminal.Plain(line));
     }

@@ -12,7 +12,7 @@ internal static class ReplicaCommands
 {
     private static readonly JsonSerializerOptions Indented = new(ApiContract.Json) { WriteIndented = true };
 
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var json = new Option<bool>("--json") { Description = "Print JSON" };
         var list = new Command("list", "Show what a failover would lose, and the copies that were kept after failovers") { json };
@@ -31,7 +31,7 @@ internal static class ReplicaCommands
         return new Command("replica", "Show ZFS replicas, and discard kept copies") { list, discard };
     }
 
-    private static async Task<int> ListAsync(Call call, bool json)
+    private static async Task<int> ListAsync(CommandContext call, bool json)
     {
         var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
         var vms = status.Vms.Where(vm => vm.Replication is not null).ToDictionary(vm => vm.Name, vm => vm.Replication!);

@@ -7,7 +7,7 @@ namespace ActorHa.Cli.Commands;
 /// <summary><c>actorha standby on</c> and <c>off</c>.</summary>
 internal static class StandbyCommands
 {
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var host = new Argument<string>("HOST") { Description = "Host name" };
         var force = VmCommands.Force();
@@ -27,7 +27,7 @@ internal static class StandbyCommands
         return new("standby", "Empty a host for planned work") { on, off };
     }
 
-    private static async Task<int> BeginAsync(Call call, StandbyCommand order, bool wait)
+    private static async Task<int> BeginAsync(CommandContext call, StandbyCommand order, bool wait)
     {
         var result = await call.Agent.PostAsync(ApiContract.Standby, order, call.Cancel);
         var code = await call.TellAsync(result);
@@ -36,9 +36,9 @@ internal static class StandbyCommands
         try
         {
             var isEmpty = await new StandbyWatcher(new(call), order.Host).RunAsync(result.Index);
-            return wait && !isEmpty ? ExitCodes.NotWell : ExitCodes.Ok;
+            return wait && !isEmpty ? ExitCodes.NeedsAttention : ExitCodes.Ok;
         }
-        catch (Exception e) when (e is OperationCanceledException || ProcedureException.IsSurprise(e))
+        catch (Exception e) when (e is OperationCanceledException || ProcedureException.IsClusterFailure(e))
         {
             await call.Terminal.Error.WriteLineAsync(Terminal.Plain($"actorha: {order.Host} is still being emptied: see actorha status"));
             return wait ? ExitCodes.NoAnswer : ExitCodes.Ok;

@@ -9,7 +9,7 @@ internal static class StatusCommand
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
     private static readonly JsonSerializerOptions Indented = new(CliJson.Generated) { WriteIndented = true };
 
-    public static async Task<int> RunAsync(Call call, bool json, bool watch)
+    public static async Task<int> RunAsync(CommandContext call, bool json, bool watch)
     {
         if (!watch) return await OnceAsync(call, json);
         call = call with { Terminal = call.Terminal.Following() };
@@ -41,12 +41,12 @@ internal static class StatusCommand
         return last;
     }
 
-    private static async Task<int> OnceAsync(Call call, bool json)
+    private static async Task<int> OnceAsync(CommandContext call, bool json)
     {
         var (status, site) = await MemberReportQuery.WithStatusAsync(call);
         status = status with { Site = site };
         if (json) await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(status, Indented.For<StatusDto>()));
         else StatusView.Print(call.Terminal, status);
-        return status.IsHealthy() ? ExitCodes.Ok : ExitCodes.NotWell;
+        return status.IsHealthy() ? ExitCodes.Ok : ExitCodes.NeedsAttention;
     }
 }

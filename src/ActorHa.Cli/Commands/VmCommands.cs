@@ -9,7 +9,7 @@ internal static class VmCommands
     /// <summary>Defines the command.</summary>
     /// <param name="act">Sets a command's action.</param>
     /// <param name="pause">The option for the length of a pause.</param>
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act, Option<string?> pause)
+    public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act, Option<string?> pause)
     {
         var (started, stopped, force) = (Vm(), Vm(), Force());
         var copy = new Option<string?>("--use-copy-on")
@@ -35,7 +35,7 @@ internal static class VmCommands
     public static Option<bool> Force() => new("--force") { Description = "Do not wait for a backup or another task; it will fail" };
 
     /// <summary>Without a terminal it only warns of a VM that may run outside the cluster, so that existing scripts keep working.</summary>
-    private static async Task<int> StartAsync(Call call, string vm, bool yes)
+    private static async Task<int> StartAsync(CommandContext call, string vm, bool yes)
     {
         if (await WhyOutsideAsync(call, vm) is { } reason)
         {
@@ -48,13 +48,13 @@ internal static class VmCommands
         return await call.SendAsync(ApiContract.Vm, Order(call, vm, VmAction.Start));
     }
 
-    private static async Task<string?> WhyOutsideAsync(Call call, string vm)
+    private static async Task<string?> WhyOutsideAsync(CommandContext call, string vm)
     {
         var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
         return status.Vms.FirstOrDefault(listed => listed.Name == vm)?.Outside;
     }
 
-    private static Command Move(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    private static Command Move(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var (vm, force) = (Vm(), Force());
         var host =
@@ -83,7 +83,7 @@ internal static class VmCommands
         return move;
     }
 
-    private static Command[] Checks(Action<Command, Func<Call, ParseResult, Task<int>>> act, Option<string?> length)
+    private static Command[] Checks(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act, Option<string?> length)
     {
         var (paused, resumed) = (Vm(), Vm());
         var pause = new Command("pause-checks", "Pause a VM's health checks, as for updates inside its guest") { paused, length };
@@ -96,11 +96,11 @@ internal static class VmCommands
         act(resume, (call, parsed) => SendAsync(call, parsed.GetRequiredValue(resumed), null));
         return [pause, resume];
 
-        static Task<int> SendAsync(Call call, string vm, long? seconds) =>
+        static Task<int> SendAsync(CommandContext call, string vm, long? seconds) =>
             call.SendAsync(ApiContract.PauseChecks, new PauseChecksCommand(vm, seconds, call.Terminal.Operator));
     }
 
     private static Argument<string> Vm() => new("VM") { Description = "VM name" };
 
-    private static VmCommand Order(Call call, string vm, VmAction action) => new(vm, action, null, call.Terminal.Operator);
+    private static VmCommand Order(CommandContext call, string vm, VmAction action) => new(vm, action, null, call.Terminal.Operator);
 }

@@ -16,7 +16,7 @@ internal static class DoctorCommand
 
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
 
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var json = new Option<bool>("--json") { Description = "Print JSON" };
         var bundle = FileArguments.Option("--bundle", "FILE", "Also write a .tar.gz for a bug report, without secrets");
@@ -28,7 +28,7 @@ internal static class DoctorCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(Call call, bool json, string? bundle)
+    private static async Task<int> RunAsync(CommandContext call, bool json, string? bundle)
     {
         var (cluster, findings) = await CheckAsync(call);
         var output = call.Terminal.Out;
@@ -36,15 +36,15 @@ internal static class DoctorCommand
         else Print(output, findings, cluster);
         if (bundle is not null)
         {
-            await Bundle.WriteAsync(call, bundle, findings, cluster);
+            await SupportBundle.WriteAsync(call, bundle, findings, cluster);
             await call.Terminal.Error.WriteLineAsync($"actorha: wrote {bundle}; it has names and addresses, so read it before you send it");
         }
 
         if (cluster is null) return ExitCodes.NoAnswer;
-        return findings.Count == 0 ? ExitCodes.Ok : ExitCodes.NotWell;
+        return findings.Count == 0 ? ExitCodes.Ok : ExitCodes.NeedsAttention;
     }
 
-    private static async Task<(CheckedCluster?, IReadOnlyList<FindingDto>)> CheckAsync(Call call)
+    private static async Task<(CheckedCluster?, IReadOnlyList<FindingDto>)> CheckAsync(CommandContext call)
     {
         try
         {
@@ -68,7 +68,7 @@ internal static class DoctorCommand
     }
 
     /// <summary>Asks again while a running member has not reported, and keeps the reports that only an earlier answer had.</summary>
-    private static async Task<CheckedCluster> WithLateReportsAsync(Call call, CheckedCluster cluster)
+    private static async Task<CheckedCluster> WithLateReportsAsync(CommandContext call, CheckedCluster cluster)
     {
         for (var retry = 0; retry < MaxRetries && cluster.Late.Any(); retry++)
         {

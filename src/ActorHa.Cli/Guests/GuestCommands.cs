@@ -12,7 +12,7 @@ internal static class GuestCommands
     private const string Guests = "NAME|ID";
     private const int DefinitionPolls = 80;
 
-    public static IEnumerable<Command> Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public static IEnumerable<Command> Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var json = new Option<bool>("--json") { Description = "Print JSON" };
         var list = new Command("list", "List every guest of the site, and whether it is protected") { json };
@@ -50,10 +50,10 @@ internal static class GuestCommands
         static Option<bool> Yes() => new("--yes") { Description = "Do not ask for confirmation" };
     }
 
-    private static async Task<int> AddAsync(Call call, string[] words, bool yes) =>
-        ExitCodes.Of(await new AddGuests(new TerminalOperatorSession(call, yes)).RunAsync(words));
+    private static async Task<int> AddAsync(CommandContext call, string[] words, bool yes) =>
+        ExitCodes.Of(await new AddGuestsOperation(new TerminalOperatorSession(call, yes)).RunAsync(words));
 
-    private static async Task<int> ReleaseAsync(Call call, string[] words, bool yes)
+    private static async Task<int> ReleaseAsync(CommandContext call, string[] words, bool yes)
     {
         var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
         var guests = GuestLookup.Named(await GuestList.GetAsync(call), words, managed: true);
@@ -69,7 +69,7 @@ internal static class GuestCommands
     }
 
     /// <summary>Waits until the hypervisor has the definitions back. Before that, a guest that shuts down would vanish.</summary>
-    private static async Task AwaitDefinitionsAsync(Call call, List<string> names)
+    private static async Task AwaitDefinitionsAsync(CommandContext call, List<string> names)
     {
         for (var tries = 1; ; tries++)
         {
@@ -84,7 +84,7 @@ internal static class GuestCommands
         }
     }
 
-    private static async Task<int> IgnoreAsync(Call call, string[] words)
+    private static async Task<int> IgnoreAsync(CommandContext call, string[] words)
     {
         var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
         var guests = GuestLookup.Named(await GuestList.GetAsync(call), words, managed: false);
@@ -94,11 +94,12 @@ internal static class GuestCommands
         return ExitCodes.Of(await current.ReplaceAsync(text));
     }
 
-    private static async Task<int> SetAsync(Call call, string word, string[] settings)
+    private static async Task<int> SetAsync(CommandContext call, string word, string[] settings)
     {
         var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
         var guest = GuestLookup.Named(await GuestList.GetAsync(call), [word], managed: true)[0];
         if (!guest.Managed) return await call.RefuseAsync(new(false, $"{guest.Name} is not managed: run actorha vm add first"));
-        return await KeySettings.ApplyAsync(current, settings, (text, key, value) => ConfigEdits.SetVmKey(text, guest.Name, key, value));
+        return await ConfigKeySetter.ApplyAsync(
+            current, settings, (text, key, value) => ConfigEdits.SetVmKey(text, guest.Name, key, value));
     }
 }

@@ -11,10 +11,10 @@ internal static class GuestList
 {
     private static readonly JsonSerializerOptions Indented = new(ApiContract.Json) { WriteIndented = true };
 
-    public static async Task<IReadOnlyList<ListedGuestDto>> GetAsync(Call call) =>
+    public static async Task<IReadOnlyList<ListedGuestDto>> GetAsync(CommandContext call) =>
         (await call.Agent.GetAsync<GuestListDto>(ApiContract.Guests, call.Cancel)).Guests;
 
-    public static async Task<int> PrintAsync(Call call, bool json)
+    public static async Task<int> PrintAsync(CommandContext call, bool json)
     {
         var list = await call.Agent.GetAsync<GuestListDto>(ApiContract.Guests, call.Cancel);
         var text = json ? JsonSerializer.Serialize(list, Indented) : string.Join('\n', Lines(list.Guests));
@@ -23,7 +23,7 @@ internal static class GuestList
     }
 
     /// <summary>Names the unmanaged guests that run on a host, before a person is asked whether to cut its power.</summary>
-    public static async Task WarnOfUnmanagedAsync(Call call, string host)
+    public static async Task WarnOfUnmanagedAsync(CommandContext call, string host)
     {
         if (!call.Terminal.InputIsTerminal) return;
         try
@@ -45,7 +45,7 @@ internal static class GuestList
         if (guests.Count == 0) return ["no guests"];
         var rows = guests.Select(guest => new[]
         {
-            guest.Name, ProxmoxKind.Of(guest.Driver) is not null ? $"{guest.Driver} {guest.Id}" : guest.Driver, guest.Host ?? "-",
+            guest.Name, ProxmoxGuestKind.Of(guest.Driver) is not null ? $"{guest.Driver} {guest.Id}" : guest.Driver, guest.Host ?? "-",
             guest.State ?? (guest.Running ? "running" : "stopped"), $"{guest.Protection}".ToLowerInvariant(), guest.Reason,
         });
         var table = TextTable.Lines([["GUEST", "DRIVER", "HOST", "STATE", "PROTECTION", "REASON"], .. rows]);

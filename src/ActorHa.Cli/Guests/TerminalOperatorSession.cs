@@ -9,7 +9,7 @@ namespace ActorHa.Cli.Guests;
 /// <summary>Connects a change of the configuration to the agent's socket and the operator's terminal.</summary>
 /// <param name="call">The running command.</param>
 /// <param name="yes">Whether <c>--yes</c> was given, so that no question is asked.</param>
-internal sealed class TerminalOperatorSession(Call call, bool yes = false) : IOperatorSession
+internal sealed class TerminalOperatorSession(CommandContext call, bool yes = false) : IOperatorSession
 {
     public string Operator => call.Terminal.Operator;
 
@@ -34,5 +34,5 @@ internal sealed class TerminalOperatorSession(Call call, bool yes = false) : IOp
     public bool Confirm(string question) => yes || call.Terminal.Confirm(question);
 
     public string OfferClearMmp(string text, ClusterConfig config) =>
-        MmpProposal.Offer(text, config, new InitAnswers(call.Terminal, asks: call.Terminal.InputIsTerminal && !yes), Print);
+        ClearMmpPrompt.Offer(text, config, new InitAnswers(call.Terminal, asks: call.Terminal.InputIsTerminal && !yes), Print);
 }

@@ -7,7 +7,7 @@ namespace ActorHa.Cli.Procedures;
 /// <summary>
 /// Issues commands and waits for their results, for updates and self-tests. A refusal or a timeout throws <see cref="ProcedureException"/>.
 /// </summary>
-internal sealed class ClusterOperator(Call call)
+internal sealed class ClusterOperator(CommandContext call)
 {
     /// <summary>Servers test their memory for minutes, and replicas must then catch up.</summary>
     public static readonly TimeSpan BootTimeout = TimeSpan.FromMinutes(30);
@@ -20,7 +20,7 @@ internal sealed class ClusterOperator(Call call)
 
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500), ExplainEvery = TimeSpan.FromSeconds(30);
 
-    public Call Call => call;
+    public CommandContext Call => call;
 
     public static MemberDto Member(StatusDto status, string name) =>
         status.Members.FirstOrDefault(member => member.Name == name) ?? throw new ProcedureException($"there is no member {name}");
@@ -29,7 +29,7 @@ internal sealed class ClusterOperator(Call call)
 
     public static VmDto? Vm(StatusDto status, string name) => status.Vms.FirstOrDefault(vm => vm.Name == name);
 
-    public void Say(string line) => call.Terminal.Out.WriteLine(Terminal.Plain(line));
+    public void Print(string line) => call.Terminal.Out.WriteLine(Terminal.Plain(line));
 
     public Task<T> GetAsync<T>(string path) => call.Agent.GetAsync<T>(path, call.Cancel);
 
@@ -70,10 +70,11 @@ internal sealed class ClusterOperator(Call call)
                 reason = e.Message;
             }
             var waited = clock.GetElapsedTime(began);
-            if (waited >= timeout) throw new ProcedureException(timeout > TimeSpan.Zero ? $"after {Ages.Of(timeout)}, {reason}" : reason);
+            if (waited >= timeout)
+                throw new ProcedureException(timeout > TimeSpan.Zero ? $"after {ShortDuration.Of(timeout)}, {reason}" : reason);
             if (waited >= explainAt)
             {
-                Say($"  waiting: {reason}");
+                Print($"  waiting: {reason}");
                 explainAt = waited + ExplainEvery;
             }
             await Task.Delay(Poll, clock, call.Cancel);
@@ -86,7 +87,7 @@ internal sealed class ClusterOperator(Call call)
     /// <summary>Switches a host on. Just after a failover that is refused, until the hypervisor has moved its definitions.</summary>
     public async Task PowerOnAsync(string host)
     {
-        Say($"  switching {host} on");
+        Print($"  switching {host} on");
         await WaitAsync(StepTimeout, async _ =>
         {
             var order = new PowerCommand(host, PowerAction.On, call.Terminal.Operator);
@@ -99,7 +100,7 @@ internal sealed class ClusterOperator(Call call)
     public async Task MoveAsync(string name, string target, bool mayRestart)
     {
         if (await SettledAsync(name) is not { Wanted: true } before || before.Host == target) return;
-        Say($"  moving {name} to {target}");
+        Print($"  moving {name} to {target}");
         var move = new VmCommand(name, VmAction.Move, target, call.Terminal.Operator) { Live = mayRestart ? null : true };
         await OrderAsync(ApiContract.Vm, move);
         var after = await SettledAsync(name);

@@ -4,5 +4,5 @@ namespace ActorHa.Cli.Procedures;
 internal sealed class ProcedureException(string message) : Exception(message)
 {
     /// <summary>Whether an exception is a refusal or a failure of the site, and not a fault of this program.</summary>
-    public static bool IsSurprise(Exception e) => e is ProcedureException or BadRequestException or NoAnswerException;
+    public static bool IsClusterFailure(Exception e) => e is ProcedureException or BadRequestException or NoAnswerException;
 }

@@ -7,7 +7,7 @@ namespace ActorHa.Cli.Procedures;
 /// Updates the hosts in turn, and this machine last. Every step can be repeated, so an interrupted update begins its current host anew,
 /// unless that has rebooted.
 /// </summary>
-internal sealed class RollingUpdate(ClusterOperator cluster, ProgressFile<UpdateProgress> file)
+internal sealed class RollingUpdate(ClusterOperator cluster, ProcedureProgressFile<UpdateProgress> file)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30), CommandTimeout = TimeSpan.FromHours(2);
 
@@ -54,7 +54,7 @@ internal sealed class RollingUpdate(ClusterOperator cluster, ProgressFile<Update
             progress = file.Save(progress with { Hosts = [.. progress.Hosts.Skip(1)], RebootOf = null });
         }
         file.Delete();
-        cluster.Say("All hosts are updated.");
+        cluster.Print("All hosts are updated.");
     }
 
     /// <summary>
@@ -62,7 +62,7 @@ internal sealed class RollingUpdate(ClusterOperator cluster, ProgressFile<Update
     /// </summary>
     private async Task<MemberDto> PrepareAsync(HostUpdatePlan plan, bool allowsRestarts)
     {
-        cluster.Say($"Emptying {plan.Host}.");
+        cluster.Print($"Emptying {plan.Host}.");
         foreach (var move in plan.Moves) await cluster.MoveAsync(move.Vm, move.Target!, allowsRestarts || move.Restarts);
         var host = await RequireEmptyAsync(plan);
         await SetStandbyAsync(plan.Host, on: true);
@@ -85,7 +85,7 @@ internal sealed class RollingUpdate(ClusterOperator cluster, ProgressFile<Update
     private async Task RunCommandAsync(MemberDto host)
     {
         var log = $"journalctl -u {UpdateStateDto.Unit} on {host.Name}";
-        cluster.Say($"Running the update command on {host.Name}. Its output is in {log}.");
+        cluster.Print($"Running the update command on {host.Name}. Its output is in {log}.");
         var state = await AskAsync(host, UpdateAction.Run);
         await cluster.WaitAsync(CommandTimeout, async _ =>
         {
@@ -98,8 +98,8 @@ internal sealed class RollingUpdate(ClusterOperator cluster, ProgressFile<Update
 
     private async Task RebootAsync(MemberDto host, bool isThisMachine)
     {
-        cluster.Say($"Rebooting {host.Name}.");
-        if (isThisMachine) cluster.Say("That is this machine. The update goes on after its boot: see journalctl -fu actorha-update");
+        cluster.Print($"Rebooting {host.Name}.");
+        if (isThisMachine) cluster.Print("That is this machine. The update goes on after its boot: see journalctl -fu actorha-update");
         try
         {
             await AskAsync(host, UpdateAction.Reboot);
@@ -115,7 +115,7 @@ internal sealed class RollingUpdate(ClusterOperator cluster, ProgressFile<Update
         await cluster.WaitAsync(
             BootTimeout, status => Member(status, plan.Host).Incarnation > progress.RebootOf ? null : $"{plan.Host} has not booted yet");
         await cluster.WaitUntilReadyAsync(BootTimeout);
-        cluster.Say($"{plan.Host} is back.");
+        cluster.Print($"{plan.Host} is back.");
         await SetStandbyAsync(plan.Host, on: false);
         foreach (var move in plan.Moves) await cluster.MoveAsync(move.Vm, plan.Host, progress.AllowsRestarts || move.Restarts);
     }

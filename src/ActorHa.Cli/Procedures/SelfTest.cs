@@ -93,17 +93,17 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         var (step, _) = await PrepareCutAsync("pulled cord of", target);
         var boot = _guest.Last.Boot;
         HashSet<string> advised = [];
-        cluster.Say($"Pull all power cords of {target} now, and of no other machine.");
+        cluster.Print($"Pull all power cords of {target} now, and of no other machine.");
         _host = await _guest.WaitForWriteAsync(PersonTimeout, (host, record) => host != target && record.Boot != boot, Inspect);
         await FinishAsync(step, _guest.LastOutage);
-        cluster.Say($"Plug {target} in again and switch it on, by its button or with actorha power on {target}.");
+        cluster.Print($"Plug {target} in again and switch it on, by its button or with actorha power on {target}.");
         await cluster.WaitUntilReadyAsync(BootTimeout);
 
         void Inspect(StatusDto status)
         {
             if (SelfTestGuards.GuestsOn(status, Member(status, target)).FirstOrDefault() is { } arrived)
                 throw new ProcedureException($"DO NOT PULL THE CORDS: {arrived} now runs on {target}");
-            if (status.Situation is { Command: { } command } situation && advised.Add(command)) cluster.Say(situation.Text);
+            if (status.Situation is { Command: { } command } situation && advised.Add(command)) cluster.Print(situation.Text);
         }
     }
 
@@ -126,7 +126,7 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
     private SelfTestStep Begin(string name, string? host)
     {
         results.Steps.Add(new() { Name = name, Host = host });
-        cluster.Say($"Step {results.Steps.Count}: {name} {host}".TrimEnd());
+        cluster.Print($"Step {results.Steps.Count}: {name} {host}".TrimEnd());
         return results.Steps[^1];
     }
 

@@ -24,7 +24,7 @@ internal sealed class SelfTestCommand
     private readonly Option<bool> _cleanUp = new("--clean-up") { Description = "Only remove what an earlier test has left" };
     private readonly Option<bool> _yes = new("--yes") { Description = "Do not ask for confirmation" };
 
-    public Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var command = new Command(Name, "Move, kill and fail over a disposable guest; typed on the witness, it tests every host")
         {
@@ -38,7 +38,7 @@ internal sealed class SelfTestCommand
     {
         var (terminal, cancel) = (cluster.Call.Terminal, cluster.Call.Cancel);
         var hosts = ClusterOperator.Hosts(await cluster.StatusAsync());
-        using var file = new ProgressFile<SelfTestPlan>(terminal, Name);
+        using var file = new ProcedureProgressFile<SelfTestPlan>(terminal, Name);
         var unfinished = file.Read();
         var storage = unfinished?.Storage ?? parsed.GetValue(_storage) ?? throw new BadRequestException("name the storage with --storage");
         if (parsed.GetValue(_cleanUp))
@@ -46,10 +46,10 @@ internal sealed class SelfTestCommand
         if (unfinished is not null) throw new ProcedureException("an earlier test is unfinished: run actorha selftest --clean-up");
 
         var plan = await SelfTestPlan.MakeAsync(cluster, storage, parsed.GetValue(_host), parsed.GetValue(_moves), parsed.GetValue(_cord));
-        var inventory = await SiteInventory.TakeAsync(cluster, storage);
+        var inventory = await SelfTestInventory.TakeAsync(cluster, storage);
         var untested = hosts.Except(plan.Targets.Select(target => target.Host))
             .Select(host => $"{host} is not fenced in this test. For that, run it on another member with --host {host}.").ToList();
-        foreach (var line in plan.Describe().Concat(untested)) cluster.Say(line);
+        foreach (var line in plan.Describe().Concat(untested)) cluster.Print(line);
         if (!parsed.GetValue(_yes) && !await Task.Run(() => terminal.Confirm("Run the test?")).WaitAsync(cancel)) return ExitCodes.Bad;
 
         // The file is created now, so that a wrong path does not cost the result.
@@ -58,10 +58,10 @@ internal sealed class SelfTestCommand
         var (code, verdict) = await TestAsync(cluster, file.Save(plan), results);
         foreach (var line in results.Report(inventory)) await report.WriteLineAsync(line);
         await report.FlushAsync(CancellationToken.None);
-        if (code != ExitCodes.Ok) cluster.Say(verdict);
+        if (code != ExitCodes.Ok) cluster.Print(verdict);
         var afterInterruption = new ClusterOperator(cluster.Call with { Cancel = CancellationToken.None });
         var isClean = await CleanUpAsync(cancel.IsCancellationRequested ? afterInterruption : cluster, plan, file);
-        foreach (var line in (string[])["", .. results.Table(), "", verdict, .. untested]) cluster.Say(line);
+        foreach (var line in (string[])["", .. results.Table(), "", verdict, .. untested]) cluster.Print(line);
         return code == ExitCodes.Ok && !isClean ? ExitCodes.Refused : code;
     }
 
@@ -78,24 +78,24 @@ internal sealed class SelfTestCommand
             results.Outcome = "interrupted";
             return (ExitCodes.NoAnswer, "The self-test was interrupted.");
         }
-        catch (Exception e) when (ProcedureException.IsSurprise(e))
+        catch (Exception e) when (ProcedureException.IsClusterFailure(e))
         {
             return (ExitCodes.Refused, $"The self-test has FAILED: {e.Message}.");
         }
     }
 
-    private static async Task<bool> CleanUpAsync(ClusterOperator cluster, SelfTestPlan plan, ProgressFile<SelfTestPlan> file)
+    private static async Task<bool> CleanUpAsync(ClusterOperator cluster, SelfTestPlan plan, ProcedureProgressFile<SelfTestPlan> file)
     {
-        cluster.Say("Cleaning up.");
+        cluster.Print("Cleaning up.");
         try
         {
             await new SelfTestCleanUp(cluster, plan).RunAsync();
             file.Delete();
             return true;
         }
-        catch (Exception e) when (e is OperationCanceledException || ProcedureException.IsSurprise(e))
+        catch (Exception e) when (e is OperationCanceledException || ProcedureException.IsClusterFailure(e))
         {
-            cluster.Say($"The clean-up is not complete: {e.Message}. When all hosts are back, run actorha selftest --clean-up here.");
+            cluster.Print($"The clean-up is not complete: {e.Message}. When all hosts are back, run actorha selftest --clean-up here.");
             return false;
         }
     }

@@ -14,7 +14,7 @@ internal sealed class SelfTestStep
 
     public double? ForecastSeconds { get; set; }
 
-    public WriteCheck? Writes { get; set; }
+    public SelfTestWriteCheck? Writes { get; set; }
 }
 
 /// <summary>The self-test's table, for the terminal and for a report.</summary>
@@ -28,7 +28,7 @@ internal sealed class SelfTestResults
     public IEnumerable<string> Table() => TextTable.Lines(Rows(host => host));
 
     /// <summary>Markdown. It leaves out the reason of a failure, which may have names in it.</summary>
-    public IEnumerable<string> Report(SiteInventory site)
+    public IEnumerable<string> Report(SelfTestInventory site)
     {
         var rows = Rows(site.Alias);
         rows.Insert(1, Array.ConvertAll(rows[0], _ => "---"));

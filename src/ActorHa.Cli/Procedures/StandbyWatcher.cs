@@ -33,7 +33,7 @@ internal sealed class StandbyWatcher(ClusterOperator cluster, string host)
             .. ClusterOperator.Member(end, host).RunningUnmanaged().Select(guest => $"{guest} stays on {host}: it is not managed"),
             .. Leaving(end).Where(vm => vm.Host != host).Select(vm => $"{vm.Name} has left {host}, but is not running: {vm.Reason}"),
         ];
-        foreach (var line in left.DefaultIfEmpty($"{host} is empty")) cluster.Say(line);
+        foreach (var line in left.DefaultIfEmpty($"{host} is empty")) cluster.Print(line);
         return left.Count == 0;
     }
 
@@ -54,14 +54,14 @@ internal sealed class StandbyWatcher(ClusterOperator cluster, string host)
     {
         if (vm is { State: VmState.Active, Move: null } && vm.Host != host)
         {
-            cluster.Say($"  {vm.Name} runs on {vm.Host}");
+            cluster.Print($"  {vm.Name} runs on {vm.Host}");
             _leaving.Remove(vm.Name);
             _lastMove = _clock.GetTimestamp();
         }
         else if (vm.Move is { } move)
         {
             var progress = $"  {vm.Name} is moving to {move.Target}{(move.Percent >= 20 ? $": {move.Percent / 20 * 20} % copied" : "")}";
-            if (_leaving[vm.Name] != progress) cluster.Say(progress);
+            if (_leaving[vm.Name] != progress) cluster.Print(progress);
             _leaving[vm.Name] = progress;
         }
     }

@@ -62,10 +62,10 @@ internal sealed class TestGuest(ClusterOperator cluster, string storage)
     }
 
     /// <summary>Reads the whole disk on this host, and compares it with all that was seen before.</summary>
-    public async Task<WriteCheck> CheckAsync(string host)
+    public async Task<SelfTestWriteCheck> CheckAsync(string host)
     {
         var disk = await ReadAsync(host, 1);
-        var check = WriteCheck.Of(_completed, disk);
+        var check = SelfTestWriteCheck.Of(_completed, disk);
         Note(disk);
         return check;
     }

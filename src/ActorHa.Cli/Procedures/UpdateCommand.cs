@@ -14,7 +14,7 @@ internal sealed class UpdateCommand
     private readonly Option<bool> _yes = new("--yes") { Description = "Do not ask for confirmation" };
     private readonly Option<bool> _afterReboot = new("--after-reboot") { Description = "Run by systemd: finish after this host's reboot" };
 
-    public Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var command = new Command("update", "Empty, update and reboot each host in turn, and move its guests back")
         {
@@ -31,7 +31,7 @@ internal sealed class UpdateCommand
         if (!isAfterReboot && await cluster.StatusAsync() is { Role: not "host" } status)
             throw new ProcedureException(
                 $"a witness cannot make a host run anything: type this on {string.Join(" or ", ClusterOperator.Hosts(status))}");
-        using var file = new ProgressFile<UpdateProgress>(terminal, "update");
+        using var file = new ProcedureProgressFile<UpdateProgress>(terminal, "update");
         var unfinished = file.Read();
         if (isAfterReboot && unfinished is not { ContinuesAfterReboot: true }) return ExitCodes.Ok;
         if (parsed.GetValue(_abort) && !parsed.GetValue(_dryRun)) return Abort(cluster, file, unfinished);
@@ -53,7 +53,7 @@ internal sealed class UpdateCommand
             await terminal.Error.WriteLineAsync($"actorha: the update is interrupted. {HowToGoOn}");
             return ExitCodes.NoAnswer;
         }
-        catch (Exception e) when (ProcedureException.IsSurprise(e))
+        catch (Exception e) when (ProcedureException.IsClusterFailure(e))
         {
             throw new ProcedureException($"the update has stopped: {e.Message}. {HowToGoOn}");
         }
@@ -61,24 +61,24 @@ internal sealed class UpdateCommand
 
     private static void PrintPlan(ClusterOperator cluster, UpdateProgress progress, bool isContinued)
     {
-        cluster.Say(isContinued ? "An update is unfinished. These hosts are left:" : "The hosts are updated in this order:");
-        foreach (var line in progress.Hosts.SelectMany(host => host.Describe())) cluster.Say(line);
-        cluster.Say(progress.AllowsRestarts
+        cluster.Print(isContinued ? "An update is unfinished. These hosts are left:" : "The hosts are updated in this order:");
+        foreach (var line in progress.Hosts.SelectMany(host => host.Describe())) cluster.Print(line);
+        cluster.Print(progress.AllowsRestarts
             ? "If the hypervisor refuses a live move, that guest is restarted."
             : "If the hypervisor refuses a live move, the update stops. With --allow-restarts, that guest is restarted instead.");
     }
 
-    private static int Abort(ClusterOperator cluster, ProgressFile<UpdateProgress> file, UpdateProgress? unfinished)
+    private static int Abort(ClusterOperator cluster, ProcedureProgressFile<UpdateProgress> file, UpdateProgress? unfinished)
     {
         file.Delete();
         if (unfinished is not { Hosts: [var plan, ..] })
         {
-            cluster.Say("No update is unfinished on this machine.");
+            cluster.Print("No update is unfinished on this machine.");
             return ExitCodes.Ok;
         }
-        cluster.Say($"The update is given up. When {plan.Host} is well, these commands bring its guests back:");
-        cluster.Say($"  actorha standby off {plan.Host}");
-        foreach (var move in plan.Moves) cluster.Say($"  actorha vm move {move.Vm} {plan.Host}");
+        cluster.Print($"The update is given up. When {plan.Host} is well, these commands bring its guests back:");
+        cluster.Print($"  actorha standby off {plan.Host}");
+        foreach (var move in plan.Moves) cluster.Print($"  actorha vm move {move.Vm} {plan.Host}");
         return ExitCodes.Ok;
     }
 }

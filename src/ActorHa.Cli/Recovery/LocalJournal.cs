@@ -11,7 +11,7 @@ using ActorHa.Setup.Secrets;
 namespace ActorHa.Cli.Recovery;
 
 /// <summary>This member's own copy of the journal, in etcd's data directory. Reading and replacing it needs no majority.</summary>
-internal sealed class LocalJournal(Call call, Machine machine, MemberSettings settings)
+internal sealed class LocalJournal(CommandContext call, SetupMachine machine, MemberSettings settings)
 {
     private readonly string _program = call.Terminal.Host.At("/usr/bin/etcd");
     private readonly string _data = machine.Files.EtcdData;
@@ -41,7 +41,7 @@ internal sealed class LocalJournal(Call call, Machine machine, MemberSettings se
     /// <exception cref="SetupException">There is no usable journal.</exception>
     public async Task<DecisionEngine> ReadAsync()
     {
-        machine.Say("Reading this member's copy of the journal.");
+        machine.Print("Reading this member's copy of the journal.");
         try
         {
             CopyDataDirectory();
@@ -95,7 +95,7 @@ internal sealed class LocalJournal(Call call, Machine machine, MemberSettings se
     private void CopyDataDirectory()
     {
         Delete(Copy);
-        machine.Systemctl("stop", Machine.Etcd);
+        machine.Systemctl("stop", SetupMachine.Etcd);
         try
         {
             UndoHalfReplacement();
@@ -108,7 +108,7 @@ internal sealed class LocalJournal(Call call, Machine machine, MemberSettings se
         }
         finally
         {
-            machine.Run("systemctl", "start", "--no-block", Machine.Etcd);
+            machine.Run("systemctl", "start", "--no-block", SetupMachine.Etcd);
         }
     }
 

@@ -12,7 +12,7 @@ namespace ActorHa.Cli.Recovery;
 /// <c>actorha cluster recover</c>. The recovered journal is built beside the present one, so a refusal or an interruption before the last
 /// step changes nothing.
 /// </summary>
-internal sealed class RecoverCommand(Call call, Machine machine)
+internal sealed class RecoverCommand(CommandContext call, SetupMachine machine)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
 
@@ -26,7 +26,7 @@ internal sealed class RecoverCommand(Call call, Machine machine)
         if (settings.Role != MemberRole.Host) throw new SetupException("a witness runs no guests: run this command on the last host");
         if (!File.Exists(machine.Files.Peers))
             throw new SetupException($"this member was installed by hand: run actorha member remove {settings.Name} --force instead");
-        var others = new OtherMembers(call, settings);
+        var others = new LostMemberCheck(call, settings);
         await others.RequireNoAnswerAsync("there is nothing to recover, see actorha status");
 
         var journal = new LocalJournal(call, machine, settings);
@@ -37,10 +37,10 @@ internal sealed class RecoverCommand(Call call, Machine machine)
         if (!await others.ConfirmAsync(LastHost.OtherHosts(state, settings.Name))) return ExitCodes.Bad;
 
         var first = LastHost.Recover(state, copy.Head, LocalJournal.Seen(settings), copy.View, call.Terminal.Operator);
-        machine.Say("Preparing the recovered journal.");
+        machine.Print("Preparing the recovered journal.");
         await journal.PrepareAsync(first);
         await SwitchAsync(settings, state.Config, others, journal);
-        machine.Say($"{settings.Cluster} is recovered on {settings.Name}. The former journal is kept in {journal.Former}.");
+        machine.Print($"{settings.Cluster} is recovered on {settings.Name}. The former journal is kept in {journal.Former}.");
         PrintNextSteps(first.State);
         return await WaitForGuestsAsync(first.State);
     }
@@ -51,13 +51,13 @@ internal sealed class RecoverCommand(Call call, Machine machine)
     /// 2. The lost members boot, and hear this host's agent with the old generation.
     /// 3. They take that for its answer, and start guests.
     /// </summary>
-    private async Task SwitchAsync(MemberSettings settings, ClusterConfig config, OtherMembers others, LocalJournal journal)
+    private async Task SwitchAsync(MemberSettings settings, ClusterConfig config, LostMemberCheck others, LocalJournal journal)
     {
-        machine.Say("Checking once more that no other member is there.");
+        machine.Print("Checking once more that no other member is there.");
         try
         {
-            machine.Systemctl("stop", Machine.Agent);
-            machine.Systemctl("stop", Machine.Etcd);
+            machine.Systemctl("stop", SetupMachine.Agent);
+            machine.Systemctl("stop", SetupMachine.Etcd);
             await Task.WhenAll(others.RequireSilenceAsync(config.Timers), others.RequireNoneOnAsync(config));
 
             // The lost members must still get this host's heartbeats, but the agent must never use their etcd.
@@ -67,7 +67,7 @@ internal sealed class RecoverCommand(Call call, Machine machine)
         finally
         {
             journal.Discard();
-            machine.Run("systemctl", "start", "--no-block", Machine.Etcd, Machine.Agent);
+            machine.Run("systemctl", "start", "--no-block", SetupMachine.Etcd, SetupMachine.Agent);
         }
     }
 
@@ -75,22 +75,22 @@ internal sealed class RecoverCommand(Call call, Machine machine)
     {
         var hosts = string.Join(" and ", power.Keys);
         var guests = s.Config.Vms.Keys.Where(vm => s.Vm(vm).Wanted).Select(vm => vm.Value).DefaultIfEmpty("none");
-        machine.Say("");
-        machine.Say($"{self} will go on as the only member of {s.Config.Name}. The guests that are to run: {string.Join(", ", guests)}.");
-        machine.Say($"Its copy of the journal ends at entry {s.Index}. Anything that the others decided later is lost.");
+        machine.Print("");
+        machine.Print($"{self} will go on as the only member of {s.Config.Name}. The guests that are to run: {string.Join(", ", guests)}.");
+        machine.Print($"Its copy of the journal ends at entry {s.Index}. Anything that the others decided later is lost.");
         foreach (var (host, reading) in power)
-            machine.Say(reading == Power.Off ? $"The fence device reports that {host} is off." : $"The power of {host} cannot be read.");
-        machine.Say("");
-        machine.Say($"If {hosts} is still running, guests will run twice and destroy their disks.");
-        machine.Say($"From now on, do not switch {hosts} on unless {self} is running and the network between them works.");
+            machine.Print(reading == Power.Off ? $"The fence device reports that {host} is off." : $"The power of {host} cannot be read.");
+        machine.Print("");
+        machine.Print($"If {hosts} is still running, guests will run twice and destroy their disks.");
+        machine.Print($"From now on, do not switch {hosts} on unless {self} is running and the network between them works.");
     }
 
     private void PrintNextSteps(ClusterState s)
     {
-        machine.Say("Nothing can fail over until you have replaced the other members, one after the other:");
-        foreach (var member in LostMembers.Of(s)) machine.Say($"  actorha member replace {member}");
+        machine.Print("Nothing can fail over until you have replaced the other members, one after the other:");
+        foreach (var member in LostMembers.Of(s)) machine.Print($"  actorha member replace {member}");
         if (machine.IsProxmox)
-            machine.Say("Proxmox VE has its own quorum. The agent runs pvecm expected 1 before it starts a guest. "
+            machine.Print("Proxmox VE has its own quorum. The agent runs pvecm expected 1 before it starts a guest. "
                 + "If that cluster has nodes that are not ActorHa's hosts, make sure that they are off, and run it yourself.");
     }
 
@@ -99,18 +99,18 @@ internal sealed class RecoverCommand(Call call, Machine machine)
         await machine.StartAgentAsync();
         if (s.IsObserving || s.Maintenance is not null)
         {
-            machine.Say(s.IsObserving
+            machine.Print(s.IsObserving
                 ? "The cluster is in observe mode: start the guests with their hypervisor."
                 : "Maintenance is on: the guests start after actorha maintenance off.");
             return ExitCodes.Ok;
         }
 
         var lifetime = s.Config.Timers.SetLifetime;
-        machine.Say($"Stopped guests start in {Spans.Of(lifetime)}, when no earlier power-off command can take effect any more.");
-        machine.Say("That also happens if you interrupt this command now.");
+        machine.Print($"Stopped guests start in {Spans.Of(lifetime)}, when no earlier power-off command can take effect any more.");
+        machine.Print("That also happens if you interrupt this command now.");
         var down = await WatchAsync(lifetime + StartTimeout);
-        foreach (var vm in down) machine.Say($"{vm.Name} is not running: {vm.Reason}");
-        return down.Count == 0 ? ExitCodes.Ok : ExitCodes.NotWell;
+        foreach (var vm in down) machine.Print($"{vm.Name} is not running: {vm.Reason}");
+        return down.Count == 0 ? ExitCodes.Ok : ExitCodes.NeedsAttention;
     }
 
     /// <summary>Names each guest that runs, and returns those that do not.</summary>
@@ -126,7 +126,7 @@ internal sealed class RecoverCommand(Call call, Machine machine)
             var waited = clock.GetElapsedTime(began);
             foreach (var vm in status.Vms.Where(vm => vm.State == VmState.Active && named.Add(vm.Name)))
             {
-                machine.Say($"{vm.Name} runs on {vm.Host}.");
+                machine.Print($"{vm.Name} runs on {vm.Host}.");
                 if (waited + StartTimeout > limit) limit = waited + StartTimeout;
             }
 

@@ -9,7 +9,7 @@ using ActorHa.Setup;
 namespace ActorHa.Cli.Setup;
 
 /// <summary><c>actorha init --adopt</c>: moves a member that was installed by hand to the package. VMs and etcd keep running.</summary>
-internal sealed class AdoptCommand(Call call, Machine machine)
+internal sealed class AdoptCommand(CommandContext call, SetupMachine machine)
 {
     private const string Program = "/usr/bin/actorha", OldProgram = "/usr/local/bin/actorha";
 
@@ -17,7 +17,7 @@ internal sealed class AdoptCommand(Call call, Machine machine)
         ["actorha-agent.service", "actorha-etcd.service", "actorha-storage.service", "actorha-evacuate.service"];
 
     private readonly SetupFiles _files = machine.Files;
-    private readonly Host _host = call.Terminal.Host;
+    private readonly LocalMachine _host = call.Terminal.Host;
 
     private string Backup => _files.At("before-adoption");
 
@@ -25,8 +25,8 @@ internal sealed class AdoptCommand(Call call, Machine machine)
     {
         using var held = machine.Lock();
         var settings = machine.Settings();
-        Machine.Refuse(Obstacles(settings, authorityKey));
-        machine.Say($"The package's programs and units will replace those installed by hand; the old files go to {Backup}.");
+        SetupMachine.Refuse(Obstacles(settings, authorityKey));
+        machine.Print($"The package's programs and units will replace those installed by hand; the old files go to {Backup}.");
         if (!yes && !call.Terminal.Confirm($"Restart the agent of {settings.Name}? Its VMs keep running.")) return ExitCodes.Bad;
         if (authorityKey is not null) SetupFiles.WritePrivate(_files.AuthorityKey, await File.ReadAllTextAsync(authorityKey, call.Cancel));
         if (!File.Exists(_files.Peers) || !File.ReadAllText(_files.Member).Contains("peers.conf", StringComparison.Ordinal))
@@ -40,15 +40,15 @@ internal sealed class AdoptCommand(Call call, Machine machine)
         }
 
         machine.Systemctl("daemon-reload");
-        machine.Systemctl("reenable", Machine.Etcd, Machine.Agent);
-        machine.Systemctl("restart", Machine.Agent);
+        machine.Systemctl("reenable", SetupMachine.Etcd, SetupMachine.Agent);
+        machine.Systemctl("restart", SetupMachine.Agent);
         await machine.StartAgentAsync();
         var code = ExitCodes.Ok;
         foreach (var hook in AllHooks.Of(_host).Where(hook => hook.IsHere && hook.Look(null).IsInstalled))
             code = Math.Max(code, await HookCommands.OnAsync(call, hook.Driver));
-        machine.Say($"{settings.Name} now runs from the package. You can delete /opt/actorha.");
+        machine.Print($"{settings.Name} now runs from the package. You can delete /opt/actorha.");
         if (!File.Exists(_files.AuthorityKey))
-            machine.Say("To renew certificates and add members automatically, run actorha init --adopt --ca-key FILE.");
+            machine.Print("To renew certificates and add members automatically, run actorha init --adopt --ca-key FILE.");
         return code;
     }
 
@@ -61,7 +61,7 @@ internal sealed class AdoptCommand(Call call, Machine machine)
             yield return $"{file} names /opt/actorha: remove that line";
         if (authorityKey is null) yield break;
         // New members are told these addresses.
-        if (settings.Etcd.Endpoint.IsLoopback || !Machine.Addresses.Contains(settings.Heartbeat.Listen.Address))
+        if (settings.Etcd.Endpoint.IsLoopback || !SetupMachine.Addresses.Contains(settings.Heartbeat.Listen.Address))
             yield return "with --ca-key, member.etcd.endpoint and member.heartbeat.listen must have addresses that the others can reach";
         if (!_files.AreUsedBy(settings))
             yield return $"with --ca-key, the member's certificates must be in {_files.At("tls")}, as the manual has them";

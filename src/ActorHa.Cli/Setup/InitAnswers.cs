@@ -16,7 +16,7 @@ internal sealed record InitOptions
 
     public string? Memory { get; init; }
 
-    /// <summary>One of <see cref="FenceChoices.Kinds"/>.</summary>
+    /// <summary>One of <see cref="InitFenceQuestions.Kinds"/>.</summary>
     public string? Fence { get; init; }
 
     /// <summary>Whether the hosts use their watchdogs: yes or no.</summary>
@@ -136,7 +136,7 @@ internal sealed class InitAnswers(Terminal terminal, bool asks)
     }
 
     /// <summary>Any letter case is accepted: the caller makes it lowercase.</summary>
-    public static string? WhyNoName(string text) => Names.IsName(text.ToLowerInvariant()) ? null : Names.Form;
+    public static string? WhyNoName(string text) => ConfigNames.IsName(text.ToLowerInvariant()) ? null : ConfigNames.Form;
 
     public static string? WhyEmpty(string text) => text.Length == 0 ? "some text" : null;
 

@@ -9,7 +9,7 @@ using ActorHa.Setup;
 namespace ActorHa.Cli.Setup;
 
 /// <summary><c>actorha init</c>. Once the member's files are written, the same command continues with them.</summary>
-internal sealed class InitCommand(Call call, Machine machine)
+internal sealed class InitCommand(CommandContext call, SetupMachine machine)
 {
     private readonly SetupFiles _files = machine.Files;
     private IReadOnlyList<FindingDto>? _deviceFaults;
@@ -20,26 +20,26 @@ internal sealed class InitCommand(Call call, Machine machine)
         if (File.Exists(_files.Member)) Continue();
         else if (!await InstallAsync(options)) return ExitCodes.Bad;
         var settings = machine.Settings();
-        if (settings.Role == MemberRole.Host) RemainingSteps.DisableSleep(call.Terminal, mayAsk: false);
+        if (settings.Role == MemberRole.Host) RemainingSetupSteps.DisableSleep(call.Terminal, mayAsk: false);
         using var etcd = EtcdAdmin.Of(settings);
         var members = await StartEtcdAsync(etcd, MemberAddress.AllOf(settings)[0]);
-        machine.Say("Starting the agent.");
+        machine.Print("Starting the agent.");
         await machine.StartAgentAsync();
         var config = await machine.RetryAsync("the configuration cannot be applied", ApplyAsync);
-        File.Delete(_files.At(GuestsFile.Name));
+        File.Delete(_files.At(BackupGuestsFile.Name));
         var missing = MemberAddress.AllOf(settings).Where(m => members.All(voter => voter.IsLearner || voter.Name != m.Name)).ToList();
         if (missing.Count == 0)
         {
-            machine.Say($"All members of {settings.Cluster} have joined: see actorha status.");
+            machine.Print($"All members of {settings.Cluster} have joined: see actorha status.");
             return ExitCodes.Ok;
         }
 
-        machine.Say($"{settings.Cluster} is set up in observe mode, which touches no guest. Its configuration is {_files.Cluster}.");
-        if (settings.Dashboard?.Url is { } url) machine.Say($"The dashboard is at {url}");
+        machine.Print($"{settings.Cluster} is set up in observe mode, which touches no guest. Its configuration is {_files.Cluster}.");
+        if (settings.Dashboard?.Url is { } url) machine.Print($"The dashboard is at {url}");
         foreach (var member in missing) await machine.PrintTokenAsync(settings, member, config.Witnesses.Contains(new(member.Name)));
         call.Terminal.Out.WriteLine();
-        machine.Say("Then run actorha doctor. When you are ready, actorha protect turns protection on.");
-        foreach (var line in WatchdogChoice.NextSteps(config)) machine.Say(line);
+        machine.Print("Then run actorha doctor. When you are ready, actorha protect turns protection on.");
+        foreach (var line in InitWatchdogQuestion.NextSteps(config)) machine.Print(line);
         AdviseOnProxmox(missing.Find(member => config.Witnesses.Contains(new(member.Name))));
         await machine.PrintRemainingAsync(settings, config, _deviceFaults);
         return ExitCodes.Ok;
@@ -52,7 +52,7 @@ internal sealed class InitCommand(Call call, Machine machine)
             throw new SetupException(
                 $"this machine is already {settings.Name} of {settings.Cluster}: see actorha member --help, "
                 + "or actorha init --adopt for an installation by hand");
-        machine.Say($"Continuing with {settings.Cluster}, as it is in {_files.Cluster}.");
+        machine.Print($"Continuing with {settings.Cluster}, as it is in {_files.Cluster}.");
     }
 
     /// <summary>
@@ -60,12 +60,12 @@ internal sealed class InitCommand(Call call, Machine machine)
     /// </summary>
     private async Task<bool> InstallAsync(InitOptions options)
     {
-        var saved = options.Config is { } file ? GuestsFile.Beside(file) : null;
-        foreach (var line in GuestsFile.Describe(saved ?? [])) machine.Say(line);
+        var saved = options.Config is { } file ? BackupGuestsFile.Beside(file) : null;
+        foreach (var line in BackupGuestsFile.Describe(saved ?? [])) machine.Print(line);
         var dialog = new InitDialog(call.Terminal, options, new InitAnswers(call.Terminal, call.Terminal.InputIsTerminal && !options.Yes))
         {
             Obstacles = chosen => machine.Obstacles(chosen.Self, chosen.IsWitness, chosen.HasDashboard),
-            TryDevices = (config, self, secrets) => FenceTrial.RunAsync(call.Terminal.Host, config, self, secrets, call.Cancel),
+            TryDevices = (config, self, secrets) => FenceDeviceTrial.RunAsync(call.Terminal.Host, config, self, secrets, call.Cancel),
         };
         if (await dialog.RunAsync() is not { Plan: var plan, Self: var self } choices) return false;
         var dashboard = choices.HasDashboard ? PasswordHash.NewPassword() : null;
@@ -83,24 +83,25 @@ internal sealed class InitCommand(Call call, Machine machine)
             DisablesSleep = choices.DisablesSleep,
             DashboardPassword = dashboard is null ? null : $"{PasswordHash.Of(dashboard)}",
         };
-        var text = ConfigMark.Without(plan.Text);
-        SetupFiles.WritePrivate(_files.Cluster, $"{ConfigMark.For(1, text)}\n{text}");
-        if (saved is null) File.Delete(_files.At(GuestsFile.Name));
-        else SetupFiles.WritePrivate(_files.At(GuestsFile.Name), GuestsFile.Print(saved));
+        var text = ConfigVersionHeader.Without(plan.Text);
+        SetupFiles.WritePrivate(_files.Cluster, $"{ConfigVersionHeader.For(1, text)}\n{text}");
+        if (saved is null) File.Delete(_files.At(BackupGuestsFile.Name));
+        else SetupFiles.WritePrivate(_files.At(BackupGuestsFile.Name), BackupGuestsFile.Print(saved));
         SetupFiles.WritePublic(_files.Founding, "");
         _files.Install(setup, Certificates.NewMember(setup.Authority, self.Name, self.Address, now));
-        if (dashboard is not null) machine.Say($"The dashboard's password is {dashboard}. Only its hash is kept, so note it now.");
+        if (dashboard is not null) machine.Print($"The dashboard's password is {dashboard}. Only its hash is kept, so note it now.");
         _deviceFaults = choices.DeviceFaults;
         return true;
     }
 
     private async Task<IReadOnlyList<EtcdMember>> StartEtcdAsync(EtcdAdmin etcd, MemberAddress self)
     {
-        machine.Say("Starting etcd.");
+        machine.Print("Starting etcd.");
         string[] alone = [$"{self.Name}={self.EtcdPeer}"];
         if (File.Exists(_files.Founding)) _files.WriteEtcd(self, alone, foundsCluster: true);
-        machine.Systemctl("enable", "--now", Machine.Etcd);
-        var members = await machine.RetryAsync($"etcd does not start (journalctl -u {Machine.Etcd})", () => etcd.ListAsync(call.Cancel));
+        machine.Systemctl("enable", "--now", SetupMachine.Etcd);
+        var members =
+            await machine.RetryAsync($"etcd does not start (journalctl -u {SetupMachine.Etcd})", () => etcd.ListAsync(call.Cancel));
         if (!File.Exists(_files.Founding)) return members;
         _files.WriteEtcd(self, alone, foundsCluster: false);
         File.Delete(_files.Founding);
@@ -113,9 +114,9 @@ internal sealed class InitCommand(Call call, Machine machine)
         if (current.Number > 0) return ClusterConfigReader.Parse(current.Text).Whole();
         var read = ClusterConfigReader.Load(_files.Cluster);
         var config = read.Whole();
-        var command = new ApplyConfigCommand(ConfigMark.Without(read.Text), 0, call.Terminal.Operator)
+        var command = new ApplyConfigCommand(ConfigVersionHeader.Without(read.Text), 0, call.Terminal.Operator)
         {
-            SavedGuests = GuestsFile.Beside(_files.Cluster),
+            SavedGuests = BackupGuestsFile.Beside(_files.Cluster),
         };
         var result = await call.Agent.PostAsync(ApiContract.ConfigApply, command, call.Cancel);
         return result.Accepted ? config : throw new SetupException(result.Because);
@@ -125,13 +126,13 @@ internal sealed class InitCommand(Call call, Machine machine)
     {
         if (!machine.IsProxmox) return;
         if (!machine.Settings().Proxmox.InstallsHook)
-            machine.Say("Without the hook, Proxmox VE can start a VM that runs elsewhere. Install it on each host: actorha hook on");
-        if (new Hooks.ProxmoxHook(call.Terminal.Host).Look(null).Obstacle is { } why) machine.Say($"The hook needs a place, and {why}");
+            machine.Print("Without the hook, Proxmox VE can start a VM that runs elsewhere. Install it on each host: actorha hook on");
+        if (new Hooks.ProxmoxHook(call.Terminal.Host).Look(null).Obstacle is { } why) machine.Print($"The hook needs a place, and {why}");
         var corosync = call.Terminal.Host.At("/etc/pve/corosync.conf");
         if (witness is null || !File.Exists(corosync) || !new CorosyncFile(File.ReadAllText(corosync)).NeedsBothNodes) return;
-        machine.Say("Proxmox VE loses its own quorum with one host. To give it a third vote on the witness:");
-        machine.Say($"  on {witness.Name}: apt-get install corosync-qnetd");
-        machine.Say("  on each host: apt-get install corosync-qdevice");
-        machine.Say($"  on one host: pvecm qdevice setup {witness.Address}");
+        machine.Print("Proxmox VE loses its own quorum with one host. To give it a third vote on the witness:");
+        machine.Print($"  on {witness.Name}: apt-get install corosync-qnetd");
+        machine.Print("  on each host: apt-get install corosync-qdevice");
+        machine.Print($"  on one host: pvecm qdevice setup {witness.Address}");
     }
 }

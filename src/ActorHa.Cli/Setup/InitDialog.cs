@@ -35,7 +35,7 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
     /// <summary>What keeps this machine from becoming that member.</summary>
     public required Func<InitChoices, IEnumerable<string>> Obstacles { get; init; }
 
-    /// <summary>Tries the fence devices, as <see cref="FenceTrial"/> does.</summary>
+    /// <summary>Tries the fence devices, as <see cref="FenceDeviceTrial"/> does.</summary>
     public required Func<ClusterConfig, MemberName, Dictionary<string, Secret>, Task<IReadOnlyList<FindingDto>>> TryDevices { get; init; }
 
     /// <summary>Null if the person has not confirmed. It changes nothing.</summary>
@@ -47,7 +47,7 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
         {
             var choices = Ask();
             var passwords = Passwords(choices.Plan.Config);
-            Machine.Refuse(Obstacles(choices));
+            SetupMachine.Refuse(Obstacles(choices));
             choices = choices with { Passwords = passwords, DeviceFaults = await TryPasswordsAsync(choices, passwords) };
             Show(choices);
             Say("The cluster begins in observe mode: it starts, stops and powers off nothing until you run actorha protect.");
@@ -89,7 +89,7 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
         if (choices.HasDashboard) Say($"Each member serves a read-only dashboard on port {DashboardSettings.UsualPort}, with a password.");
         if (choices.DisablesSleep) Say("Sleep is disabled on each host (systemctl mask), because a host that can sleep is not protected.");
         foreach (var note in choices.Plan.Notes) Say($"Note: {note}");
-        foreach (var line in WatchdogChoice.Consequences(config).Concat(OfWitness(choices))) Say(line);
+        foreach (var line in InitWatchdogQuestion.Consequences(config).Concat(OfWitness(choices))) Say(line);
         var needsWatchdog = config.Hosts.GetValueOrDefault(new(choices.Self.Name))?.Watchdog is not null;
         if (needsWatchdog && !Path.Exists(terminal.Host.At("/dev/watchdog")))
             Say("This machine has no /dev/watchdog yet. If actorha watchdog setup finds no driver for it, you need --watchdog no.");
@@ -100,7 +100,7 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
             Peers = [.. members.Where(member => member != choices.Self)],
         };
         var findings = MachineChecks.OfSetup(machine).Where(finding => finding.Check != FenceChecks.SleepName);
-        RemainingSteps.Print(terminal, "Problems on this machine:", findings.Concat(choices.DeviceFaults));
+        RemainingSetupSteps.Print(terminal, "Problems on this machine:", findings.Concat(choices.DeviceFaults));
     }
 
     /// <summary>A person may correct a password for as long as its device fails.</summary>

@@ -23,13 +23,14 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
     /// <summary>Finds nodes and VMs, and asks for the rest.</summary>
     /// <exception cref="BadRequestException">A value is missing or wrong.</exception>
     /// <exception cref="HoconException">A file cannot be read, or the result would be refused.</exception>
-    public static InitPlan Make(Host host, InitOptions options, InitAnswers answers)
+    public static InitPlan Make(LocalMachine host, InitOptions options, InitAnswers answers)
     {
         if (options.Config is { } file) return Of(file, options, answers);
         var isProxmox = Directory.Exists(host.At("/etc/pve/nodes"));
-        var (draft, report) = isProxmox ? ReadProxmox(host, null) : (new Draft(), new ImportReport());
+        var (draft, report) = isProxmox ? ReadProxmox(host, null) : (new ClusterDraft(), new ImportReport());
         var corosync = host.At("/etc/pve/corosync.conf");
-        var choices = new MemberChoices(options, answers, File.Exists(corosync) ? new CorosyncFile(File.ReadAllText(corosync)).Nodes : []);
+        var choices =
+            new InitMemberQuestions(options, answers, File.Exists(corosync) ? new CorosyncFile(File.ReadAllText(corosync)).Nodes : []);
         var (hosts, witness) = choices.Ask([.. draft.Hosts.Select(node => node.Name)], draft.WitnessName);
         var members = Distinct([.. hosts, .. witness is null ? Array.Empty<MemberAddress>() : [witness]]);
         if (witness is not null && draft.FindHost(witness.Name) is not null) (draft, report) = ReadProxmox(host, witness.Name);
@@ -37,10 +38,10 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         var name = answers.Assume(options.Name, "--name", "Name of the cluster", draft.Name ?? "actorha", InitAnswers.WhyNoName);
         draft.Name = name.ToLowerInvariant();
         var memory = answers.Assume(options.Memory, "--memory", "Memory for VMs on each host", UsualMemory(host), WhyNoSize);
-        FenceChoices.Add(draft, options, answers);
+        InitFenceQuestions.Add(draft, options, answers);
         if (!isProxmox) FindDomains(host, draft, report);
         if (options.NoVms) draft.Vms.Clear();
-        var text = new DraftPrinter("actorha init").PrintNew(draft, witness?.Name, memory);
+        var text = new ClusterDraftPrinter("actorha init").PrintNew(draft, witness?.Name, memory);
         if (choices.FurtherLinks(members).ToList() is [_, ..] links)
         {
             text += $"\n# {CorosyncLinks.Comment}\n{string.Join('\n', links)}\n";
@@ -51,15 +52,16 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         var hasChoice = witness is not null && draft.Devices.Count > 0;
         if (hasChoice && !answers.AssumeYesOrNo(options.WitnessFences, "--witness-fences", share, usual: true))
             text += "\ncluster.policies.witness-fences = no\n";
-        if (draft.HasClearableMmp && !options.NoVms) text = MmpProposal.Offer(text, Generated(text), answers, choices.Notes.Add);
-        var notes = report.Findings.Where(f => !options.NoVms && f.Fate is Fate.Unsafe or Fate.LeftOut).Select(f => f.Text);
+        if (draft.HasClearableMmp && !options.NoVms) text = ClearMmpPrompt.Offer(text, Generated(text), answers, choices.Notes.Add);
+        var notes = report.Findings.Where(f => !options.NoVms && f.Fate is ImportFindingKind.Unsafe or ImportFindingKind.LeftOut)
+            .Select(f => f.Text);
         return new(text, Generated(text), members, [.. choices.Notes, .. notes]);
     }
 
-    private static (Draft, ImportReport) ReadProxmox(Host host, string? witness)
+    private static (ClusterDraft, ImportReport) ReadProxmox(LocalMachine host, string? witness)
     {
-        var (draft, report) = (new Draft(), new ImportReport());
-        new ProxmoxImport(new SourceReader(), report, draft) { Witness = witness }.Read(new ProxmoxFiles([host.At("/etc/pve")]));
+        var (draft, report) = (new ClusterDraft(), new ImportReport());
+        new ProxmoxImport(new ImportFileReader(), report, draft) { Witness = witness }.Read(new ProxmoxFiles([host.At("/etc/pve")]));
         return (draft, report);
     }
 
@@ -80,7 +82,7 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
     {
         var read = ClusterConfigReader.Load(file);
         var config = Checked(read);
-        var members = new MemberChoices(options, answers, []).Of(config, file);
+        var members = new InitMemberQuestions(options, answers, []).Of(config, file);
         var text = config.ObserveFirst
             ? read.Text
             : $"{read.Text}\n# Nothing is changed before actorha protect.\ncluster.observe-first = yes\n";
@@ -93,11 +95,11 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
     /// <summary>
     /// Imports the libvirt domains that run on this host. A stopped domain's definition may be an old one that a migration has left.
     /// </summary>
-    private static void FindDomains(Host host, Draft draft, ImportReport report)
+    private static void FindDomains(LocalMachine host, ClusterDraft draft, ImportReport report)
     {
         var folder = host.At("/etc/libvirt/qemu");
         if (!Directory.Exists(folder)) return;
-        var (reader, import) = (new SourceReader(), new LibvirtImport(report, new SecretFiles(null), draft));
+        var (reader, import) = (new ImportFileReader(), new LibvirtImport(report, new ImportedSecretFiles(null), draft));
         var files = LibvirtFolder.Definitions(folder).ToLookup(file => LibvirtFolder.IsRunning(host, file));
         foreach (var file in files[true]) import.Read(reader.Read(file));
         if (files[false].Select(file => Path.GetFileNameWithoutExtension(file)).ToList() is [_, ..] stopped)
@@ -122,7 +124,7 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
     }
 
     /// <summary>This machine's memory in whole GiB, less what the host itself and ZFS's cache need.</summary>
-    private static string UsualMemory(Host host)
+    private static string UsualMemory(LocalMachine host)
     {
         var total = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / Mebibyte;
         // By default the cache may take nearly all memory. doctor then asks for a lower limit.

@@ -10,7 +10,7 @@ using ActorHa.Setup.Joining;
 namespace ActorHa.Cli.Setup;
 
 /// <summary><c>actorha join</c>. Each step can be repeated, so the same command continues a join that was interrupted.</summary>
-internal sealed class JoinCommand(Call call, Machine machine)
+internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
 {
     private static readonly TimeSpan MaxClockDifference = TimeSpan.FromMinutes(5);
 
@@ -35,27 +35,28 @@ internal sealed class JoinCommand(Call call, Machine machine)
                 $"this machine is {settings.Name} of another cluster, {settings.Cluster}: first run actorha member remove {settings.Name}");
         if (!File.Exists(_files.Joining))
         {
-            machine.Say($"This machine is already {settings.Name} of {settings.Cluster}.");
+            machine.Print($"This machine is already {settings.Name} of {settings.Cluster}.");
             return ExitCodes.Ok;
         }
 
-        if (settings.Role == MemberRole.Host) RemainingSteps.DisableSleep(call.Terminal, mayAsk: true);
+        if (settings.Role == MemberRole.Host) RemainingSetupSteps.DisableSleep(call.Terminal, mayAsk: true);
         WarnOfFirewall(settings);
         using var etcd = EtcdAdmin.Of(settings);
         var voters = await JoinEtcdAsync(etcd, MemberAddress.AllOf(settings)[0]);
-        machine.Say("Starting the agent.");
+        machine.Print("Starting the agent.");
         await machine.StartAgentAsync();
         var status = await machine.RetryAsync("the cluster has no configuration: finish actorha init", ConfiguredStatusAsync);
         await WaitForReportsAsync(voters);
         File.Delete(_files.Joining);
-        machine.Say($"{settings.Name} has joined {settings.Cluster}.");
+        machine.Print($"{settings.Name} has joined {settings.Cluster}.");
         var issuer = MemberAddress.AllOf(settings).FirstOrDefault(member => member.Address.Equals(token.Server))?.Name ?? $"{token.Server}";
-        if (settings.Dashboard?.Url is { } url) machine.Say($"Its dashboard is at {url} and has the same password as that of {issuer}.");
-        if (settings.Role == MemberRole.Host) await Guests.DomainOffer.MakeAsync(call, settings.Name.Value);
+        if (settings.Dashboard?.Url is { } url) machine.Print($"Its dashboard is at {url} and has the same password as that of {issuer}.");
+        if (settings.Role == MemberRole.Host) await Guests.JoinDomainOffer.MakeAsync(call, settings.Name.Value);
         var missing = status.Members.Select(m => m.Name).Except(voters.Select(m => m.Name)).ToList();
-        if (missing.Count > 0) machine.Say($"Still to join: {string.Join(", ", missing)}.");
+        if (missing.Count > 0) machine.Print($"Still to join: {string.Join(", ", missing)}.");
         else if (status.Observing)
-            machine.Say("All members have joined. The cluster only observes: run actorha doctor, and actorha protect when you are ready.");
+            machine.Print(
+                "All members have joined. The cluster only observes: run actorha doctor, and actorha protect when you are ready.");
         var current =
             await machine.RetryAsync("the agent does not answer", () => call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel));
         if (ClusterConfigReader.Parse(current.Text).Config is { } config) await machine.PrintRemainingAsync(settings, config, null);
@@ -66,7 +67,7 @@ internal sealed class JoinCommand(Call call, Machine machine)
     private void WarnOfFirewall(MemberSettings settings)
     {
         var findings = MachineChecks.OfSetup(CheckedMachine.Of(call.Terminal.Host, settings, Core.ClusterConfig.None));
-        RemainingSteps.Print(call.Terminal, "If the join does not go on, do this in another terminal:", findings);
+        RemainingSetupSteps.Print(call.Terminal, "If the join does not go on, do this in another terminal:", findings);
     }
 
     /// <summary>
@@ -91,15 +92,15 @@ internal sealed class JoinCommand(Call call, Machine machine)
     {
         var offer = await server.AskAsync(call.Cancel);
         var now = call.Terminal.Clock.GetUtcNow();
-        Machine.Refuse([.. ClockObstacle(now, offer.Now), .. machine.Obstacles(offer.Member, offer.IsWitness, offer.HasDashboard)]);
+        SetupMachine.Refuse([.. ClockObstacle(now, offer.Now), .. machine.Obstacles(offer.Member, offer.IsWitness, offer.HasDashboard)]);
         if (!File.Exists(_files.Joining)) SetupFiles.WritePrivate(_files.Joining, RandomNumberGenerator.GetHexString(64));
         var setup = await server.ClaimAsync(await File.ReadAllBytesAsync(_files.Joining, call.Cancel), call.Cancel);
         var own = setup.Own ?? Certificates.NewMember(setup.Authority, setup.Self.Name, setup.Self.Address, now);
         using var etcd = new EtcdAdmin(setup.Peers, setup.Authority.Certificate, own);
         var members = await machine.RetryAsync("the other members' etcd cannot be asked", () => etcd.ListAsync(call.Cancel));
         var version = await machine.RetryAsync("etcd does not say its version", () => etcd.VersionAsync(call.Cancel));
-        Machine.Refuse(Membership.WhyNotJoin(setup.Self, members, version, machine.EtcdVersion()!));
-        machine.Say($"Joining {setup.Cluster} as {setup.Self.Name}.");
+        SetupMachine.Refuse(MembershipChecks.WhyNotJoin(setup.Self, members, version, machine.EtcdVersion()!));
+        machine.Print($"Joining {setup.Cluster} as {setup.Self.Name}.");
         _files.Install(setup, own);
     }
 
@@ -114,9 +115,9 @@ internal sealed class JoinCommand(Call call, Machine machine)
     /// <returns>The voters.</returns>
     private async Task<IReadOnlyList<EtcdMember>> JoinEtcdAsync(EtcdAdmin etcd, MemberAddress self)
     {
-        machine.Say("Starting etcd.");
+        machine.Print("Starting etcd.");
         var isStarted = false;
-        return await machine.RetryAsync<IReadOnlyList<EtcdMember>>($"etcd cannot join (journalctl -u {Machine.Etcd})", async () =>
+        return await machine.RetryAsync<IReadOnlyList<EtcdMember>>($"etcd cannot join (journalctl -u {SetupMachine.Etcd})", async () =>
         {
             var members = await etcd.ListAsync(call.Cancel);
             var own = members.FirstOrDefault(m => m.PeerUrl == self.EtcdPeer);
@@ -130,7 +131,7 @@ internal sealed class JoinCommand(Call call, Machine machine)
             if (!isStarted)
             {
                 _files.WriteEtcd(self, members.Select(m => $"{(m == own ? self.Name : m.Name)}={m.PeerUrl}"), foundsCluster: false);
-                machine.Systemctl("enable", "--now", Machine.Etcd);
+                machine.Systemctl("enable", "--now", SetupMachine.Etcd);
                 isStarted = true;
             }
 
@@ -152,7 +153,7 @@ internal sealed class JoinCommand(Call call, Machine machine)
         }
 
         // The directory did not exist when this join began: what it holds belongs to a learner that was removed.
-        machine.Systemctl("stop", Machine.Etcd);
+        machine.Systemctl("stop", SetupMachine.Etcd);
         if (Directory.Exists(_files.EtcdData)) Directory.Delete(_files.EtcdData, recursive: true);
         await etcd.AddLearnerAsync(self.EtcdPeer, call.Cancel);
     }

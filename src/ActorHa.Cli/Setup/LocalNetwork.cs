@@ -25,7 +25,7 @@ internal sealed record LocalNetwork(
             .Where(unicast => !IPAddress.IsLoopback(unicast.Address) && !unicast.Address.IsIPv6LinkLocal);
         Dictionary<string, IReadOnlyList<IPAddress>> known = [];
         return new(
-            Machine.Name,
+            SetupMachine.Name,
             [.. own.Select(unicast => (unicast.Address, unicast.PrefixLength))],
             AskKernel,
             name => known.TryGetValue(name, out var addresses) ? addresses : known[name] = AskResolver(name));

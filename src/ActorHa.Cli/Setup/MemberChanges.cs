@@ -12,7 +12,7 @@ namespace ActorHa.Cli.Setup;
 internal sealed record NewMember(bool IsWitness, string? Memory, string? Plug);
 
 /// <summary><c>actorha member add</c>, <c>replace</c> and <c>remove</c>. Each can be repeated after an interruption.</summary>
-internal sealed class MemberChanges(Call call, Machine machine)
+internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
 {
     internal const string InstalledByHand =
         "this member was installed by hand: first run actorha init --adopt --ca-key FILE on every member";
@@ -32,7 +32,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
     {
         if (!File.Exists(_files.Member)) return ExitCodes.Ok;
         // A member that was installed by hand, and never adopted, does not use the package.
-        var unit = call.Terminal.Host.At($"/etc/systemd/system/{Machine.Agent}.service");
+        var unit = call.Terminal.Host.At($"/etc/systemd/system/{SetupMachine.Agent}.service");
         if (File.Exists(unit) && !File.ReadLines(unit).Any(line => line.StartsWith(PackagedAgent, StringComparison.Ordinal)))
             return ExitCodes.Ok;
         var name = MemberSettingsReader.Load(_files.Member).Settings?.Name.Value ?? "NAME";
@@ -117,20 +117,20 @@ internal sealed class MemberChanges(Call call, Machine machine)
         // A witness without the CA's key cannot remove itself, so a host may remove it while it runs.
         var mayRun = Revokes && !config.Hosts.ContainsKey(new(name));
         var status = await CheckAsync(
-            name, etcd, members, now => Membership.MayKeepVms(name, now, staysConfigured: invalid is not null), mayRun);
+            name, etcd, members, now => MembershipChecks.MayKeepVms(name, now, staysConfigured: invalid is not null), mayRun);
         if (isSelf) await CheckOwnMachineAsync();
         // A cluster that only observes may be taken apart. actorha protect refuses while members are missing.
         if (invalid is not null && !status.Observing)
             throw new SetupException(
                 $"the cluster cannot protect its VMs without {name} ({invalid}): add another member first, or run actorha unprotect");
-        if (Membership.Unmanaged(name, status) is { } guests) machine.Say(guests);
+        if (MembershipChecks.Unmanaged(name, status) is { } guests) machine.Print(guests);
         if (!yes && !call.Terminal.Confirm($"Remove {name} from {settings.Cluster}?")) return ExitCodes.Bad;
         // Before anything changes in etcd: the journal checks once more, and atomically, that no VM may run there, and may refuse.
         if (isConfigured && invalid is null) await ApplyAsync(current, text);
-        new TokenStore(_files, call.Terminal.Clock).Revoke(name);
+        new JoinTokenStore(_files, call.Terminal.Clock).Revoke(name);
         if (members.Any(m => !m.IsLearner && m.Name != name)) await RemoveVoteAsync(etcd, name);
         if (isSelf) return Leave(settings);
-        machine.Say($"{name} is no longer a member. If you still have its machine, run actorha member remove {name} there.");
+        machine.Print($"{name} is no longer a member. If you still have its machine, run actorha member remove {name} there.");
         await RevokeAsync(name, isRequested: !isConfigured || invalid is null);
         return ExitCodes.Ok;
     }
@@ -142,13 +142,13 @@ internal sealed class MemberChanges(Call call, Machine machine)
     {
         if (!Revokes)
         {
-            machine.Say($"The old certificate and keys of {name} still work. Once all members are there, run actorha secrets rotate.");
+            machine.Print($"The old certificate and keys of {name} still work. Once all members are there, run actorha secrets rotate.");
             return;
         }
 
-        machine.Say($"Replacing the secrets that {name} had.");
+        machine.Print($"Replacing the secrets that {name} had.");
         await (isRequested ? _secrets.AwaitRotationAsync() : _secrets.RotateWithoutAsync(name));
-        machine.Say("Its certificate and keys no longer work. If it is in other hands, also change the passwords: actorha secrets set");
+        machine.Print("Its certificate and keys no longer work. If it is in other hands, also change the passwords: actorha secrets set");
     }
 
     /// <summary>Null if this machine removes itself, and the others have a new CA.</summary>
@@ -174,7 +174,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
     }
 
     private static bool IsOnAnotherMachine(EtcdMember member) =>
-        IPAddress.TryParse(new Uri(member.PeerUrl).Host, out var address) && !Machine.Addresses.Contains(address);
+        IPAddress.TryParse(new Uri(member.PeerUrl).Host, out var address) && !SetupMachine.Addresses.Contains(address);
 
     private MemberSettings Issuer()
     {
@@ -218,7 +218,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
         var command = new ApplyConfigCommand(text, current.Number, call.Terminal.Operator);
         var result = await call.Agent.PostAsync(ApiContract.ConfigApply, command, call.Cancel);
         if (!result.Accepted) throw new SetupException(result.Because);
-        machine.Say($"Applied configuration {current.Number + 1}. Make the same change in your own file: see actorha config show.");
+        machine.Print($"Applied configuration {current.Number + 1}. Make the same change in your own file: see actorha config show.");
     }
 
     private async Task<StatusDto> CheckAsync(
@@ -228,15 +228,15 @@ internal sealed class MemberChanges(Call call, Machine machine)
         if (!status.Quorate) throw new SetupException($"this member is not quorate: {status.QuorateDetail}");
         var voters = await Task.WhenAll(
             members.Where(m => !m.IsLearner).Select(async m => KeyValuePair.Create(m.Name, await etcd.IsHealthyAsync(m, call.Cancel))));
-        var needed = mayRun ? [] : Membership.WhyStillNeeded(name, status, mayKeepVms(status));
-        Machine.Refuse([.. needed, .. Membership.WhyNoMajority(name, voters.ToDictionary())]);
+        var needed = mayRun ? [] : MembershipChecks.WhyStillNeeded(name, status, mayKeepVms(status));
+        SetupMachine.Refuse([.. needed, .. MembershipChecks.WhyNoMajority(name, voters.ToDictionary())]);
         return status;
     }
 
     /// <summary>Without its agent, a VM that the cluster manages would run unwatched, and an armed watchdog would reset the host.</summary>
     private async Task CheckOwnMachineAsync()
     {
-        if (machine.Run("systemctl", "is-active", "--quiet", Machine.Agent) is not null) return;
+        if (machine.Run("systemctl", "is-active", "--quiet", SetupMachine.Agent) is not null) return;
         var (status, site) = await MemberReportQuery.WithStatusAsync(call);
         var running = site?.Members.FirstOrDefault(m => m.Name == status.Member)?.Word?.Vms ?? [];
         if (running.Count > 0 && !status.Observing)
@@ -261,18 +261,18 @@ internal sealed class MemberChanges(Call call, Machine machine)
     public int Leave(MemberSettings settings)
     {
         SetupFiles.WritePublic(_files.Leaving, "");
-        machine.Systemctl("disable", "--now", Machine.Agent);
+        machine.Systemctl("disable", "--now", SetupMachine.Agent);
         // After a boot, a hook would wait for an agent that no longer starts. One that still ran could install it again.
         foreach (var hook in Hooks.AllHooks.Of(call.Terminal.Host).Where(hook => hook.IsHere))
-            foreach (var trouble in hook.Off().Trouble) machine.Say(trouble);
-        machine.Systemctl("disable", "--now", Machine.Etcd);
+            foreach (var trouble in hook.Off().Trouble) machine.Print(trouble);
+        machine.Systemctl("disable", "--now", SetupMachine.Etcd);
         var suffix = $".left-{call.Terminal.Clock.GetUtcNow():yyyyMMdd-HHmmss}";
         if (Directory.Exists(_files.EtcdData)) Directory.Move(_files.EtcdData, _files.EtcdData + suffix);
         foreach (var file in new[] { Path.Combine(settings.StateDir, "seen-head"), _files.Cluster, _files.Member }.Where(File.Exists))
             File.Move(file, file + suffix);
         foreach (var file in new[] { _files.AuthorityKey, _files.NextSecrets, _files.Founding, _files.Joining, _files.Leaving })
             File.Delete(file);
-        machine.Say($"{settings.Name} has left {settings.Cluster}. The package can be removed: apt-get purge actorha");
+        machine.Print($"{settings.Name} has left {settings.Cluster}. The package can be removed: apt-get purge actorha");
         return ExitCodes.Ok;
     }
 }

@@ -14,18 +14,18 @@ namespace ActorHa.Cli.Setup;
 /// <param name="Etcd"><c>voter</c>, <c>voter-down</c>, <c>learner</c>, <c>none</c>, or <c>unknown</c> without a majority.</param>
 /// <param name="Agent">The verdict of <c>actorha status</c>.</param>
 /// <param name="Version">Of its agent; empty if that has never run.</param>
-internal sealed record MemberLine(string Name, string Role, string? Address, string Etcd, string Agent, string Version);
+internal sealed record MemberListRow(string Name, string Role, string? Address, string Etcd, string Agent, string Version);
 
 /// <summary><c>actorha member list</c>.</summary>
 internal static class MemberListCommand
 {
-    public static async Task<int> RunAsync(Call call, Machine machine, bool json)
+    public static async Task<int> RunAsync(CommandContext call, SetupMachine machine, bool json)
     {
         var settings = machine.Settings();
         var (status, site) = await MemberReportQuery.WithStatusAsync(call);
         using var etcd = EtcdAdmin.Of(settings);
         var members = status.Quorate ? await etcd.ListAsync(call.Cancel) : null;
-        var lines = await Task.WhenAll(status.Members.Select(async member => new MemberLine(
+        var lines = await Task.WhenAll(status.Members.Select(async member => new MemberListRow(
             member.Name,
             member.Role,
             MemberAddress.AllOf(settings).FirstOrDefault(m => m.Name == member.Name)?.Address.ToString(),
@@ -34,7 +34,7 @@ internal static class MemberListCommand
             site?.Members.FirstOrDefault(m => m.Name == member.Name)?.Version ?? "")));
         if (json)
         {
-            await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(lines, MemberJson.Default.MemberLineArray));
+            await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(lines, MemberJson.Default.MemberListRowArray));
             return ExitCodes.Ok;
         }
 
@@ -49,7 +49,7 @@ internal static class MemberListCommand
         return ExitCodes.Ok;
     }
 
-    private static async Task<string> EtcdStateAsync(Call call, EtcdAdmin etcd, EtcdMember? member) => member switch
+    private static async Task<string> EtcdStateAsync(CommandContext call, EtcdAdmin etcd, EtcdMember? member) => member switch
     {
         null => "none",
         { IsLearner: true } => "learner",
@@ -58,5 +58,5 @@ internal static class MemberListCommand
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, WriteIndented = true)]
-[JsonSerializable(typeof(MemberLine[]))]
+[JsonSerializable(typeof(MemberListRow[]))]
 internal sealed partial class MemberJson : JsonSerializerContext;

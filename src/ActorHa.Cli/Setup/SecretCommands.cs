@@ -6,19 +6,19 @@ using ActorHa.Setup;
 namespace ActorHa.Cli.Setup;
 
 /// <summary><c>actorha secrets</c>. The agents do the work, and go on with it when the command has ended.</summary>
-internal sealed class SecretCommands(Call call, Machine machine)
+internal sealed class SecretCommands(CommandContext call, SetupMachine machine)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500), StallsAfter = TimeSpan.FromMinutes(2);
 
     public async Task<int> RotateAsync(bool yes)
     {
         Host();
-        machine.Say("The CA and the heartbeat key are replaced on all members. Each etcd restarts twice; the VMs keep running.");
-        machine.Say("Browsers and Prometheus that trust the old CA need the new one afterwards.");
-        if (!machine.Files.IsHostsOnly) machine.Say("From then on the configuration and the members are changed only on hosts.");
+        machine.Print("The CA and the heartbeat key are replaced on all members. Each etcd restarts twice; the VMs keep running.");
+        machine.Print("Browsers and Prometheus that trust the old CA need the new one afterwards.");
+        if (!machine.Files.IsHostsOnly) machine.Print("From then on the configuration and the members are changed only on hosts.");
         if (!yes && !call.Terminal.Confirm("Replace them?")) return ExitCodes.Bad;
         await RotateWithoutAsync(null);
-        machine.Say($"The old secrets no longer work. The new CA is {machine.Files.AuthorityCertificate}.");
+        machine.Print($"The old secrets no longer work. The new CA is {machine.Files.AuthorityCertificate}.");
         return ExitCodes.Ok;
     }
 
@@ -35,7 +35,7 @@ internal sealed class SecretCommands(Call call, Machine machine)
         if (!files.ContainsKey(name)) name += "-password";
         if (!files.TryGetValue(name, out var file))
             throw new BadRequestException(Terminal.Plain($"there is no {name}; this member has: {string.Join(", ", files.Keys)}"));
-        var (before, password) = (await File.ReadAllTextAsync(file, call.Cancel), NewPassword.Ask(call.Terminal, 1, 2000));
+        var (before, password) = (await File.ReadAllTextAsync(file, call.Cancel), NewPasswordPrompt.Ask(call.Terminal, 1, 2000));
         SetupFiles.WritePrivate(file, password + "\n");
         long entry;
         try
@@ -49,7 +49,7 @@ internal sealed class SecretCommands(Call call, Machine machine)
         }
 
         await FollowAsync(entry, now => now.Passwords.TryGetValue(name, out var left) ? $"waiting for {string.Join(", ", left)}" : null);
-        machine.Say($"Every member that uses {name} has the new one. actorha protection shows whether the fence devices accept it.");
+        machine.Print($"Every member that uses {name} has the new one. actorha protection shows whether the fence devices accept it.");
         return ExitCodes.Ok;
     }
 
@@ -81,11 +81,11 @@ internal sealed class SecretCommands(Call call, Machine machine)
             if (waits(now) is not { } what) return;
             if (what == said) continue;
             (said, since) = (what, clock.GetTimestamp());
-            machine.Say($"  {what}");
+            machine.Print($"  {what}");
         }
 
         throw new SetupException(
-            $"not finished: {said}.\nIt continues by itself once all members are up; journalctl -u {Machine.Agent} there says what is "
+            $"not finished: {said}.\nIt continues by itself once all members are up; journalctl -u {SetupMachine.Agent} there says what is "
             + "missing. If a machine is gone for good, run actorha member replace NAME");
     }
 }

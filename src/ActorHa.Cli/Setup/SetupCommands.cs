@@ -7,7 +7,7 @@ namespace ActorHa.Cli.Setup;
 
 /// <summary>The commands that create a cluster and change its members.</summary>
 /// <param name="act">Sets a command's action.</param>
-internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+internal sealed class SetupCommands(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
 {
     public Command Init()
     {
@@ -15,7 +15,7 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
         var hosts = Texts("--host", "NAME=ADDRESS", "A host, also as a host name; repeat it for each. Proxmox VE's nodes are found");
         var witness = Text("--witness", "NAME=ADDRESS", "The witness, which may be a third Proxmox VE node; two hosts need one");
         var memory = Text("--memory", "SIZE", "Memory for VMs on each host (default: this host's, less 2G)");
-        var fence = Text("--fence", "KIND", $"The fence device: {string.Join(", ", FenceChoices.Kinds)}");
+        var fence = Text("--fence", "KIND", $"The fence device: {string.Join(", ", InitFenceQuestions.Kinds)}");
         var watchdog = Text("--watchdog", "ANSWER", "Use the hosts' watchdogs beside the fence device: yes, or no (default with --yes)");
         var address = Text("--fence-address", "ADDRESS", "IP address of a Modular Server's chassis");
         var user = Text("--fence-user", "USER", "The fence device's user");
@@ -111,7 +111,7 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
         Act(replace, (call, machine, parsed) =>
             new MemberChanges(call, machine).ReplaceAsync(NameIn(parsed), parsed.GetValue(address), parsed.GetValue(yes)));
         Act(remove, (call, machine, parsed) => parsed.GetValue(force)
-            ? new Recovery.ForcedRemoval(call, machine, parsed.GetValue(othersOff)).RunAsync(NameIn(parsed), parsed.GetValue(yes))
+            ? new Recovery.ForcedMemberRemoval(call, machine, parsed.GetValue(othersOff)).RunAsync(NameIn(parsed), parsed.GetValue(yes))
             : new MemberChanges(call, machine).RemoveAsync(NameIn(parsed), parsed.GetValue(yes)));
         Act(uninstall, (call, machine, _) => Task.FromResult(new MemberChanges(call, machine).CanUninstall()));
         return new("member", "List, add, replace or remove members") { list, add, replace, remove, uninstall };
@@ -157,7 +157,8 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
 
     private static Option<bool> Yes() => new("--yes") { Description = "Do not ask; use defaults for what is not given" };
 
-    private void Act(Command command, Func<Call, Machine, ParseResult, Task<int>> run) => act(command, async (call, parsed) =>
+    private void Act(Command command, Func<CommandContext, SetupMachine, ParseResult, Task<int>> run) =>
+        act(command, async (call, parsed) =>
     {
         int Fail(int code, IEnumerable<string> lines)
         {
@@ -171,7 +172,7 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
         using var atOnce = call.Cancel.Register(() => _ = interrupted.Value);
         try
         {
-            return await run(call, new Machine(call), parsed);
+            return await run(call, new SetupMachine(call), parsed);
         }
         catch (Exception) when (call.Cancel.IsCancellationRequested)
         {
@@ -183,7 +184,7 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
         }
         catch (HoconException e)
         {
-            return Fail(ExitCodes.Bad, FileErrors.Once(e.Errors).Select(error => $"{error}"));
+            return Fail(ExitCodes.Bad, ConfigErrorList.Once(e.Errors).Select(error => $"{error}"));
         }
     });
 }

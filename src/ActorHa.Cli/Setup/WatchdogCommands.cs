@@ -6,7 +6,7 @@ using ActorHa.Setup.Watchdogs;
 namespace ActorHa.Cli.Setup;
 
 /// <summary><c>actorha watchdog setup</c> and <c>release</c>. Each can be repeated after an interruption.</summary>
-internal sealed class WatchdogCommands(Call call, Machine machine)
+internal sealed class WatchdogCommands(CommandContext call, SetupMachine machine)
 {
     private readonly WatchdogSetup _setup = new(call.Terminal.Host);
 
@@ -17,24 +17,25 @@ internal sealed class WatchdogCommands(Call call, Machine machine)
             throw new BadRequestException(Terminal.Plain($"--driver: found {driver}, expected a kernel module, such as iTCO_wdt"));
         using var held = machine.Lock();
         if (_setup.Proxmox.WhyNeeded() is { } needed) throw new SetupException(needed);
-        machine.Say($"This loads {driver} with nowayout, now and at every boot: once its timer runs, only a reboot stops it.");
+        machine.Print($"This loads {driver} with nowayout, now and at every boot: once its timer runs, only a reboot stops it.");
         if (_setup.Proxmox.StartsAtBoot)
-            machine.Say("It also masks watchdog-mux, pve-ha-lrm and pve-ha-crm, so Proxmox VE's HA no longer works on this host.");
+            machine.Print("It also masks watchdog-mux, pve-ha-lrm and pve-ha-crm, so Proxmox VE's HA no longer works on this host.");
         if (!yes && !call.Terminal.Confirm("Set the watchdog up?")) return ExitCodes.Bad;
         var device = _setup.Apply(driver);
         if (_setup.StopsAtReboot)
-            machine.Say("Add watchdog.stop_on_reboot=0 to the kernel's command line, or a host that hangs in a reboot is not reset.");
+            machine.Print("Add watchdog.stop_on_reboot=0 to the kernel's command line, or a host that hangs in a reboot is not reset.");
         if (device is null)
         {
-            machine.Say("The watchdog is set up, but not usable yet: its timer or driver cannot be released while this host runs.");
-            machine.Say($"Reboot this host, then run actorha doctor. The device to configure is then {KernelWatchdog.First}, the default.");
-            return ExitCodes.NotWell;
+            machine.Print("The watchdog is set up, but not usable yet: its timer or driver cannot be released while this host runs.");
+            machine.Print(
+                $"Reboot this host, then run actorha doctor. The device to configure is then {KernelWatchdog.First}, the default.");
+            return ExitCodes.NeedsAttention;
         }
 
-        machine.Say($"{device.Path} ({device.Identity}) is ready for the agent. actorha watchdog release undoes this.");
+        machine.Print($"{device.Path} ({device.Identity}) is ready for the agent. actorha watchdog release undoes this.");
         if (device.Path != KernelWatchdog.First)
-            machine.Say($"That is not the default: set this host's watchdog.device = \"{device.Path}\"");
-        machine.Say("Once it is configured and protection is on, test it: actorha fence drill HOST --watchdog");
+            machine.Print($"That is not the default: set this host's watchdog.device = \"{device.Path}\"");
+        machine.Print("Once it is configured and protection is on, test it: actorha fence drill HOST --watchdog");
         return ExitCodes.Ok;
     }
 
@@ -43,7 +44,7 @@ internal sealed class WatchdogCommands(Call call, Machine machine)
         using var held = machine.Lock();
         if (!_setup.IsSetUp)
         {
-            machine.Say("actorha watchdog setup has changed nothing on this host.");
+            machine.Print("actorha watchdog setup has changed nothing on this host.");
             return ExitCodes.Ok;
         }
 
@@ -53,20 +54,20 @@ internal sealed class WatchdogCommands(Call call, Machine machine)
         if (!yes && !call.Terminal.Confirm(question)) return ExitCodes.Bad;
         if (_setup.Release())
         {
-            machine.Say(wasTaken ? "Proxmox VE has its watchdog back." : "The watchdog's settings are removed.");
+            machine.Print(wasTaken ? "Proxmox VE has its watchdog back." : "The watchdog's settings are removed.");
             return ExitCodes.Ok;
         }
 
         var proxmox = wasTaken ? " Proxmox VE gets its watchdog back then; do not use its HA before." : "";
-        machine.Say($"The watchdog's settings are removed, but its driver is in use or has nowayout: reboot this host.{proxmox}");
-        if (_setup.IsUnstoppable) machine.Say("Its timer is running, and resets this host within minutes if no agent feeds it.");
-        return ExitCodes.NotWell;
+        machine.Print($"The watchdog's settings are removed, but its driver is in use or has nowayout: reboot this host.{proxmox}");
+        if (_setup.IsUnstoppable) machine.Print("Its timer is running, and resets this host within minutes if no agent feeds it.");
+        return ExitCodes.NeedsAttention;
     }
 
     /// <summary>A host whose configured watchdog is gone starts no VMs.</summary>
     private async Task RefuseWhileUsedAsync()
     {
-        if (machine.Run("systemctl", "is-active", "--quiet", Machine.Agent) is not null) return;
+        if (machine.Run("systemctl", "is-active", "--quiet", SetupMachine.Agent) is not null) return;
         var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
         if (status.Observing || status.Members.FirstOrDefault(m => m.Name == status.Member)?.Protection?.Watchdog is null) return;
         throw new SetupException(

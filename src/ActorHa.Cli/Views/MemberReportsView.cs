@@ -29,7 +29,7 @@ internal static class MemberReportsView
     {
         var unheard = site.Members.Select(m => m.Name).Except(word.Hears).Where(m => m != member.Name).ToList();
         yield return StatusView.Cell(word.Version);
-        yield return StatusView.Cell(Ages.Of(TimeSpan.FromMilliseconds(word.RunsMs)));
+        yield return StatusView.Cell(ShortDuration.Of(TimeSpan.FromMilliseconds(word.RunsMs)));
         yield return unheard.Count == 0 ? StatusView.Cell("all") : StatusView.Cell($"not {string.Join(", ", unheard)}", StatusView.Bad);
         yield return Etcd(word.Etcd);
         yield return Certificate(word.CertificateEnds - now);
@@ -37,7 +37,7 @@ internal static class MemberReportsView
     }
 
     private static Text Certificate(TimeSpan? left) =>
-        left is { } time ? StatusView.Cell(Ages.Of(time), time < Soon ? StatusView.Bad : null) : StatusView.Cell("-");
+        left is { } time ? StatusView.Cell(ShortDuration.Of(time), time < Soon ? StatusView.Bad : null) : StatusView.Cell("-");
 
     private static Text Etcd(StoreDto? etcd)
     {

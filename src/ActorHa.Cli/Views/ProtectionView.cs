@@ -18,7 +18,7 @@ internal static class ProtectionView
             if (p?.Watchdog is { IsOnlyFence: true }) continue;
             Line(terminal, $"  checked       {Checked(p)}");
             var poweredOff = p?.Switched is { } at
-                ? $"{Ages.Of(now - at)} ago, proven"
+                ? $"{ShortDuration.Of(now - at)} ago, proven"
                 : "never, as far as this member knows: run a drill to test the fence device";
             Line(terminal, $"  powered off   {poweredOff}");
             Line(terminal, $"  drill         {p?.Drill ?? $"none yet: actorha fence drill {host.Name}"}");
@@ -47,7 +47,7 @@ internal static class ProtectionView
         return $"{Age(p?.AgeMs)}, last passed {Age(p?.ProvenAgeMs)}{answers}";
     }
 
-    private static string Age(long? ms) => ms is { } age ? $"{Ages.Of(TimeSpan.FromMilliseconds(age))} ago" : "never";
+    private static string Age(long? ms) => ms is { } age ? $"{ShortDuration.Of(TimeSpan.FromMilliseconds(age))} ago" : "never";
 
     private static void Line(Terminal terminal, string text) => terminal.Out.WriteLine(Terminal.Plain(text));
 }

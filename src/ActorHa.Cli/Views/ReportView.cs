@@ -68,5 +68,5 @@ internal static class ReportView
 
     private static string Time(long ms) => ms < 120_000
         ? string.Create(CultureInfo.InvariantCulture, $"{ms / 1000.0:0.0} s")
-        : Ages.Of(TimeSpan.FromMilliseconds(ms));
+        : ShortDuration.Of(TimeSpan.FromMilliseconds(ms));
 }

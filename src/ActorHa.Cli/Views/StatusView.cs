@@ -26,7 +26,7 @@ internal static class StatusView
         if (status.RecoveryAdvice is { } advice) Line(canvas, advice, Odd);
         if (status.Maintenance.On)
         {
-            var end = status.Maintenance.Until is { } until ? $"for {Ages.Of(until - now)} more" : "until an operator ends it";
+            var end = status.Maintenance.Until is { } until ? $"for {ShortDuration.Of(until - now)} more" : "until an operator ends it";
             Line(canvas, $"MAINTENANCE: nothing is started, stopped or fenced, {end}", Odd);
         }
         foreach (var member in status.Members.Where(m => m.Role == "host" && m.Protection is not { Ready: true }))
@@ -34,7 +34,8 @@ internal static class StatusView
         if (UnprotectedGuests.Of(status.Members) is [_, ..] guests)
             Line(canvas, $"UNPROTECTED GUESTS: {UnprotectedGuests.List(guests)} (see actorha vm list)", Odd);
         foreach (var alarm in status.Alarms.Concat(status.Site?.Alarms ?? []))
-            Line(canvas, $"ALARM {alarm.Name}{(alarm.Since is { } since ? $" for {Ages.Of(now - since)}" : "")}: {alarm.Because}", Bad);
+            Line(canvas, $"ALARM {alarm.Name}{(alarm.Since is { } since ? $" for {ShortDuration.Of(now - since)}" : "")}: {alarm.Because}",
+                Bad);
         Members(canvas, status, now);
         Vms(canvas, status, now);
         if (status.Site is { } site) MemberReportsView.Print(canvas, site, status.Members, now);
@@ -74,13 +75,14 @@ internal static class StatusView
                 Cell(m.Name),
                 Cell(m.Role),
                 Cell(m.Verdict, m.Verdict == "alive" ? Good : m.Verdict is "degraded" or "unknown" ? Odd : Bad),
-                Cell(m.Name == status.Member ? "itself" : m.BeatAgeMs is { } beat ? Ages.Of(TimeSpan.FromMilliseconds(beat)) : "never"),
+                Cell(m.Name == status.Member ? "itself" : m.BeatAgeMs is { } beat ? ShortDuration.Of(
+                    TimeSpan.FromMilliseconds(beat)) : "never"),
                 Cell(m.Incarnation > 0 ? $"i{m.Incarnation}" : "-"),
                 Open(m),
                 Cell(m.Role == "host" ? $"{Memory(m.MemoryUsedMb)}/{Memory(m.MemoryTotalMb)}" : "-"),
                 m.Role != "host" ? Cell("-")
                     : m.Protection is { Ready: true } p
-                        ? Cell(p.AgeMs is { } age ? $"ready, {Ages.Of(TimeSpan.FromMilliseconds(age))}" : "ready", Good)
+                        ? Cell(p.AgeMs is { } age ? $"ready, {ShortDuration.Of(TimeSpan.FromMilliseconds(age))}" : "ready", Good)
                     : Cell("NOT READY", Bad));
         canvas.WriteLine();
         canvas.Write(table);
@@ -107,7 +109,7 @@ internal static class StatusView
     private static string Describe(FenceRequestDto request, DateTimeOffset now)
     {
         var name = $"fence request e{request.Number}";
-        return request.Since is { } since ? $"{name}, open for {Ages.Of(now - since)}" : name;
+        return request.Since is { } since ? $"{name}, open for {ShortDuration.Of(now - since)}" : name;
     }
 
     private static Text Open(MemberDto m)
@@ -142,7 +144,7 @@ internal static class StatusView
                     _ => Odd,
                 }),
                 Cell(v.Host ?? "-"),
-                Cell(v.Since is { } since ? Ages.Of(now - since) : "-"),
+                Cell(v.Since is { } since ? ShortDuration.Of(now - since) : "-"),
                 Cell(Memory(v.MemoryMb)),
                 Cell($"{v.Priority}"),
                 Wrapping(Why(v)));

@@ -17,7 +17,7 @@ public sealed record ClusterConfigResult(ClusterConfig? Config, IReadOnlyList<Ho
     public bool WithoutComments { get; init; }
 
     /// <summary>Which configuration the file is a copy of; null = it does not say.</summary>
-    public ConfigMark? Mark { get; init; }
+    public ConfigVersionHeader? Mark { get; init; }
 
     /// <summary>Keys that members of earlier versions do not read.</summary>
     public IReadOnlyList<SchemaAddition> NewKeys { get; init; } = [];
@@ -25,7 +25,7 @@ public sealed record ClusterConfigResult(ClusterConfig? Config, IReadOnlyList<Ho
     /// <summary>
     /// Faults and warnings. A fault prevents applying this configuration, but does not invalidate one that is already in force.
     /// </summary>
-    public Doubts Doubts { get; init; } = new();
+    public ConfigWarnings Doubts { get; init; } = new();
 
     /// <summary>The configuration, or an exception with all errors.</summary>
     /// <exception cref="HoconException">Something is wrong with the text.</exception>
@@ -53,7 +53,7 @@ public static class ClusterConfigReader
     /// <summary>Dotted paths of all keys that reading this document asks for: for the test that compares them with the reference.</summary>
     public static IReadOnlyCollection<string> AskedKeys(HoconDocument document)
     {
-        var reader = new Reader(document, Reference.Root);
+        var reader = new Reader(document, ReferenceConfig.Root);
         ReadCluster(reader, new());
         return reader.Asked;
     }
@@ -70,28 +70,28 @@ public static class ClusterConfigReader
                     new(own.KeyOrigin, "member", "a member's settings file", "a file with a cluster section", "this file is for the agent"),
                 ],
                 "");
-        var reader = new Reader(document, Reference.Root);
-        var doubts = new Doubts();
+        var reader = new Reader(document, ReferenceConfig.Root);
+        var doubts = new ConfigWarnings();
         var config = ReadCluster(reader, doubts);
-        NamedTwice.Look(document, doubts);
-        NameServers.LookAtDevices(document.Root, doubts);
+        DuplicateKeyCheck.Look(document, doubts);
+        DnsDependencyCheck.LookAtDevices(document.Root, doubts);
         var errors = reader.Finish();
-        LeftOpen.Look(document.Root, "", errors, doubts);
+        PlaceholderCheck.Look(document.Root, "", errors, doubts);
         if (errors.Count > 0) return new(null, errors, "") { Doubts = doubts };
         var alone = document.SelfContained && document.Root.Fields.Keys.All(k => k == "cluster");
-        var tooLong = alone && document.Text.Length > ConfigSize.MostText;
+        var tooLong = alone && document.Text.Length > ConfigSize.MaxTextLength;
         var text = alone && !tooLong ? document.Text : HoconPrinter.Print(document.Root, "cluster");
         if (ConfigSize.WhyNot(reader.Root.KeyOriginOf("cluster"), config, text) is { } large) return new(null, [large], "");
         return new(config, errors, text)
         {
             WithoutComments = tooLong,
-            Mark = ConfigMark.Of(document.Text),
-            NewKeys = NewKeys.In(document.Root, SchemaAdditions.ConfigurationKeys),
+            Mark = ConfigVersionHeader.Of(document.Text),
+            NewKeys = NewConfigKeys.In(document.Root, SchemaAdditions.ConfigurationKeys),
             Doubts = doubts,
         };
     }
 
-    private static ClusterConfig ReadCluster(Reader reader, Doubts doubts)
+    private static ClusterConfig ReadCluster(Reader reader, ConfigWarnings doubts)
     {
         // A file may hold the parts of members as well (their own reader checks them).
         reader.Root.Value("member");
@@ -107,20 +107,20 @@ public static class ClusterConfigReader
             doubts.Warn(choices.OriginOf("freeze-at-most"), choices.PathOf("freeze-at-most"),
                 $"a limit, and shutdown = {ConfigDiff.Word(policies.Shutdown)}", "shutdown = freeze",
                 $"with {ConfigDiff.Word(policies.Shutdown)}, VMs move at once and never wait");
-        var devices = DeviceReader.Read(cluster, doubts);
+        var devices = FenceDeviceReader.Read(cluster, doubts);
         var hosts = ReadHosts(cluster, devices, timers);
         var witnesses = ReadWitnesses(cluster, hosts);
-        var entries = cluster.NamedEntries("vms", Reference.Template("vm"));
+        var entries = cluster.NamedEntries("vms", ReferenceConfig.Template("vm"));
         var vms = entries.ToImmutableSortedDictionary(e => new VmName(e.Name), e => VmReader.Read(e.Section, hosts, doubts));
         PlacementKeys.Check(entries, vms, hosts);
-        SharedDisks.Look(entries, doubts);
-        SharedPorts.Look(entries, doubts);
-        DefaultMacs.Look(entries, doubts);
+        DiskConflictCheck.Look(entries, doubts);
+        PortConflictCheck.Look(entries, doubts);
+        DefaultMacCheck.Look(entries, doubts);
         foreach (var (vm, section) in entries)
         {
-            Figures.Look(section, vms[new(vm)], hosts, doubts);
-            ProgramArguments.Look(section, doubts);
-            DomainNames.Look(vm, section, doubts);
+            VmCapacityCheck.Look(section, vms[new(vm)], hosts, doubts);
+            QemuArgumentCheck.Look(section, doubts);
+            LibvirtNameCheck.Look(vm, section, doubts);
         }
         var notify = NotifyReader.Read(cluster, devices, doubts);
         if (policies.RequireTwoProofs
@@ -177,7 +177,7 @@ public static class ClusterConfigReader
         Section cluster, ImmutableSortedDictionary<string, DeviceConfig> devices, Timers timers)
     {
         var owners = new Dictionary<(DeviceConfig, string), string>();
-        return cluster.NamedEntries("hosts", Reference.Template("host")).ToImmutableSortedDictionary(
+        return cluster.NamedEntries("hosts", ReferenceConfig.Template("host")).ToImmutableSortedDictionary(
             e => new MemberName(e.Name),
             e => new HostConfig(
                 e.Section.Size("memory", Mebibyte, MaxMemory) / Mebibyte,
@@ -198,7 +198,7 @@ public static class ClusterConfigReader
         var witnesses = ImmutableSortedSet.CreateBuilder<MemberName>();
         foreach (var item in cluster.Texts("witnesses"))
         {
-            if (!Names.IsName(item.Text)) cluster.Refuse("witnesses", item.Origin, item.Describe(), Names.Form);
+            if (!ConfigNames.IsName(item.Text)) cluster.Refuse("witnesses", item.Origin, item.Describe(), ConfigNames.Form);
             else if (hosts.ContainsKey(new(item.Text)))
                 cluster.Refuse("witnesses", item.Origin, $"{item.Text}, which is a host", "a member that is not a host",
                     "a host already has a vote");

@@ -10,7 +10,7 @@ namespace ActorHa.Configuration;
 public static class ConfigSize
 {
     /// <summary>A longer text goes into the journal without its comments: every agent reads it with each start, for years.</summary>
-    public const int MostText = 256 << 10;
+    public const int MaxTextLength = 256 << 10;
 
     /// <summary>The error for a configuration that is too large for the journal; null if it fits.</summary>
     internal static HoconError? WhyNot(Origin at, ClusterConfig config, string text)

@@ -11,7 +11,8 @@ internal static class LinkReader
     /// <summary>As many as corosync has beside its first.</summary>
     private const int MaxLinks = 7;
 
-    public static ImmutableSortedDictionary<string, LinkConfig> Read(Section cluster, IReadOnlySet<MemberName> members, Doubts doubts)
+    public static ImmutableSortedDictionary<string,
+    LinkConfig> Read(Section cluster, IReadOnlySet<MemberName> members, ConfigWarnings doubts)
     {
         var entries = cluster.NamedEntries("links", (HoconObject?)null);
         if (entries.Count > MaxLinks) cluster.Violate("links", $"{entries.Count} links", $"at most {MaxLinks}");
@@ -25,7 +26,7 @@ internal static class LinkReader
         return links;
     }
 
-    private static LinkConfig Link(Section link, IReadOnlySet<MemberName> members, HashSet<IPAddress> taken, Doubts doubts)
+    private static LinkConfig Link(Section link, IReadOnlySet<MemberName> members, HashSet<IPAddress> taken, ConfigWarnings doubts)
     {
         var addresses = ImmutableSortedDictionary.CreateBuilder<MemberName, string>();
         foreach (var name in link.Keys.ToList())
@@ -33,7 +34,7 @@ internal static class LinkReader
             if (link.Parsed(name, "an IP address, without a port or a prefix", MemberSettingsReader.AsAddress) is not { } address) continue;
             // Only a warning, so that a member can be removed.
             if (!members.Contains(new(name))) doubts.Warn(link.KeyOriginOf(name), link.PathOf(name), name, "a member", "it is ignored");
-            else if (MemberAddresses.IsNowhere(address)) link.Refuse(name, $"{address}", MemberAddresses.Reached);
+            else if (MemberAddressCheck.IsLoopbackOrAny(address)) link.Refuse(name, $"{address}", MemberAddressCheck.Reached);
             else if (!taken.Add(address)) link.Refuse(name, $"{address} twice", "an address for each member and link");
             else addresses.Add(new(name), $"{address}");
         }

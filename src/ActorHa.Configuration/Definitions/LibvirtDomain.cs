@@ -101,10 +101,10 @@ public sealed class LibvirtDomain
     }
 
     /// <summary>Its disks and network addresses, which another VM might name as well.</summary>
-    internal IEnumerable<VmThing> Things()
+    internal IEnumerable<VmResource> Resources()
     {
         foreach (var mac in _domain.Descendants("mac").Select(m => (string?)m.Attribute("address")).OfType<string>())
-            yield return VmThing.Address(mac);
+            yield return VmResource.Address(mac);
         foreach (var disk in _domain.Descendants("disk"))
             if (PlaceOf(disk.Element("source")) is { } place) yield return new(place, "disk", MayShare(disk));
         foreach (var variables in _domain.Elements("os").Elements("nvram"))

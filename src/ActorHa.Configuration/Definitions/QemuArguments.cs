@@ -4,7 +4,7 @@ namespace ActorHa.Configuration;
 public static class QemuArguments
 {
     /// <summary>Whether the option is reserved for the driver, which needs it to find the process again.</summary>
-    public static bool AreTheDriversOwn(string argument) =>
+    public static bool IsReservedForDriver(string argument) =>
         argument.StartsWith('-') && argument.TrimStart('-') is "name" or "pidfile" or "daemonize";
 
     /// <summary>The host memory that a process with these arguments needs, in MiB; 0 if unknown.</summary>

@@ -84,7 +84,7 @@ public static partial class QemuDisks
     /// QEMU treats an argument without an option as the first hard disk. The path of QEMU itself gets a separate warning.
     /// </summary>
     private static bool IsBareDisk(OptionValue word) =>
-        word is { Option: "", Text: ['/', _, ..] } && !ProgramArguments.IsProgram(word.Text);
+        word is { Option: "", Text: ['/', _, ..] } && !QemuArgumentCheck.IsProgram(word.Text);
 
     private static IEnumerable<string> PlaceOf(string text)
     {

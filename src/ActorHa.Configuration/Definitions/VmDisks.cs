@@ -29,7 +29,7 @@ public static class VmDisks
     private static IEnumerable<string> Read(string vm, string driver, string definition) => driver switch
     {
         // Proxmox VE keeps the list of volumes itself, and its driver reports them. The number stands for all of them.
-        _ when ProxmoxKind.Of(driver) is not null => [$"of VM {definition}"],
+        _ when ProxmoxGuestKind.Of(driver) is not null => [$"of VM {definition}"],
         "libvirt" => OfDomain(LibvirtDomain.Read(QemuArgumentParser.Filled(definition, vm), out _)),
         _ => OfArguments(Arguments(definition).Select(argument => QemuArgumentParser.Filled(argument, vm))),
     };
@@ -44,10 +44,10 @@ public static class VmDisks
     private static IEnumerable<string> OfDomain(LibvirtDomain? domain)
     {
         if (domain is null) return [];
-        var address = VmThing.Address("").What;
+        var address = VmResource.Address("").What;
         var passed =
             domain.Element.Elements(Qemu + "commandline").Elements(Qemu + "arg").Select(arg => (string?)arg.Attribute("value") ?? "");
-        return domain.Things().Where(thing => !thing.MayShare && thing.What != address)
+        return domain.Resources().Where(thing => !thing.MayShare && thing.What != address)
             .Select(thing => thing.Name).Concat(OfArguments(passed));
     }
 

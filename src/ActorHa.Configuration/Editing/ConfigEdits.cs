@@ -23,13 +23,13 @@ public static class ConfigEdits
     {
         var fencing = plug is null ? "" : $"{{ device = {HoconPrinter.Quoted(device ?? "")}, plug = {HoconPrinter.Quoted(plug)} }}";
         var host = $"{name} {{ memory = {HoconPrinter.Quoted(memory)}, fencing = [{fencing}] }}";
-        return HoconEditor.Add(ConfigMark.Without(text), ["cluster", "hosts"], host);
+        return HoconEditor.Add(ConfigVersionHeader.Without(text), ["cluster", "hosts"], host);
     }
 
     /// <summary>Removes a member. A VM that may run only on that host still lists it, so that validation refuses the result.</summary>
     public static string Remove(string text, string name)
     {
-        text = HoconEditor.Remove(ConfigMark.Without(text), [["cluster", "hosts", name]]);
+        text = HoconEditor.Remove(ConfigVersionHeader.Without(text), [["cluster", "hosts", name]]);
         if (ListAt(text, "witnesses") is var witnesses && witnesses.Remove(name)) text = SetList(text, ["witnesses"], witnesses);
         foreach (var (vm, hosts) in ListsOfVms(text, "hosts"))
             if (hosts.Remove(name) && hosts.Count > 0) text = SetList(text, ["vms", vm, "hosts"], hosts);
@@ -37,12 +37,12 @@ public static class ConfigEdits
     }
 
     /// <summary>Adds VMs, written as the keys of <c>cluster.vms</c>.</summary>
-    public static string AddVms(string text, string vms) => HoconEditor.Add(ConfigMark.Without(text), ["cluster", "vms"], vms);
+    public static string AddVms(string text, string vms) => HoconEditor.Add(ConfigVersionHeader.Without(text), ["cluster", "vms"], vms);
 
     /// <summary>Removes VMs, and their names from the rules of other VMs.</summary>
     public static string RemoveVms(string text, IReadOnlyCollection<string> names)
     {
-        text = HoconEditor.Remove(ConfigMark.Without(text), [.. names.Select(name => new[] { "cluster", "vms", name })]);
+        text = HoconEditor.Remove(ConfigVersionHeader.Without(text), [.. names.Select(name => new[] { "cluster", "vms", name })]);
         foreach (var key in KeysWithVms)
             foreach (var (vm, others) in ListsOfVms(text, key))
                 if (others.RemoveAll(names.Contains) > 0) text = SetList(text, ["vms", vm, key], others);
@@ -66,8 +66,8 @@ public static class ConfigEdits
             : null;
 
     private static string Set(string text, string[] path, string? value) => value is null
-        ? HoconEditor.Remove(ConfigMark.Without(text), [["cluster", .. path]])
-        : HoconEditor.Set(ConfigMark.Without(text), ["cluster", .. path], value);
+        ? HoconEditor.Remove(ConfigVersionHeader.Without(text), [["cluster", .. path]])
+        : HoconEditor.Set(ConfigVersionHeader.Without(text), ["cluster", .. path], value);
 
     private static string SetList(string text, string[] path, List<string> items) =>
         Set(text, path, items.Count == 0 ? null : List(items));

@@ -17,7 +17,7 @@ internal static partial class FenceAgentReader
     /// <summary>The device's options, flat: the agent's own begin with <c>option.</c>.</summary>
     public static IEnumerable<(string, string)> Read(Section section)
     {
-        foreach (var key in section.Keys.Where(IsPassword)) DeviceReader.RefusePassword(section, key);
+        foreach (var key in section.Keys.Where(IsPassword)) FenceDeviceReader.RefusePassword(section, key);
         yield return ("agent", Agent(section));
         var options = section.Child("options");
         foreach (var key in options.Keys)
@@ -32,7 +32,7 @@ internal static partial class FenceAgentReader
     /// <summary>Why the device's "off" is not trusted; null if it is trusted, or if the device has another driver.</summary>
     public static string? WhyNoProof(DeviceConfig device) =>
         device.Options.TryGetValue("agent", out var agent) && agent.Length > 0 && device.Options["trust-off"] == "no"
-        && PowerlessAgents.WhyNot(agent) is null && BelievedAgents.Of(agent) is { Believed: false, Why: var why }
+        && NonPowerFenceAgents.WhyNot(agent) is null && TrustedFenceAgents.Of(agent) is { Believed: false, Why: var why }
             ? $"{agent} {why}"
             : null;
 
@@ -40,7 +40,7 @@ internal static partial class FenceAgentReader
     {
         var agent =
             section.Parsed("agent", "the name of an agent: fence_ and a-z, 0-9, _ and -", t => AgentName().IsMatch(t) ? t : null) ?? "";
-        if (PowerlessAgents.WhyNot(agent) is { } why) section.Refuse("agent", agent, "an agent that cuts a host's power", why);
+        if (NonPowerFenceAgents.WhyNot(agent) is { } why) section.Refuse("agent", agent, "an agent that cuts a host's power", why);
         return agent;
     }
 
@@ -48,13 +48,13 @@ internal static partial class FenceAgentReader
     {
         if (IsPassword(key))
         {
-            DeviceReader.RefusePassword(options, key);
+            FenceDeviceReader.RefusePassword(options, key);
             return null;
         }
         var value = options.Parsed(key, "a text of one line", t => t.Length > 0 && !t.Any(char.IsControl) ? t : null);
         if (!OptionName().IsMatch(key))
             options.Refuse(key, options.KeyOriginOf(key), $"\"{key}\"", "an option's name: letters, 0-9, _ and -");
-        else if (ReservedOptions.WhyNot(key) is { } why)
+        else if (ReservedFenceAgentOptions.WhyNot(key) is { } why)
             options.Refuse(key, options.KeyOriginOf(key), "an option that is reserved for the driver", "none here", why);
         else return value;
         return null;

@@ -40,7 +40,7 @@ internal static class FencingReader
                 host.Refuse("fencing", value.Origin, value.Describe(), Form);
                 return null;
             }
-            var section = host.Item("fencing", ++plugs, plain, Reference.Template("plug"));
+            var section = host.Item("fencing", ++plugs, plain, ReferenceConfig.Template("plug"));
             var plug = new FencePlug(section.Text("device"), section.Text("plug"));
             if (section.IsBad("device") || section.IsBad("plug")) return null;
             if (!devices.TryGetValue(plug.Device, out var config))
@@ -51,7 +51,7 @@ internal static class FencingReader
             }
             if (config.Driver == "modular-server" && plug.Plug is not ("1" or "2" or "3" or "4" or "5" or "6"))
                 section.Refuse("plug", plug.Plug, "a slot of the chassis, 1 to 6");
-            else if (config.Driver == "ipmi" && !DeviceReader.IsAddress(plug.Plug))
+            else if (config.Driver == "ipmi" && !FenceDeviceReader.IsAddress(plug.Plug))
                 section.Refuse("plug", plug.Plug, "the IP address of this host's BMC");
             else if (HttpDeviceReader.WhyNoPlug(config, plug.Plug) is { } relay) section.Refuse("plug", plug.Plug, relay);
             else if (!here.Add((config, plug.Plug)))

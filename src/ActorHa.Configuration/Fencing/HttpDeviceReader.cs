@@ -14,7 +14,7 @@ internal static class HttpDeviceReader
     public static IEnumerable<(string, string)> Redfish(Section section)
     {
         RefusePasswords(section);
-        foreach (var option in DeviceReader.Endpoint(section)) yield return option;
+        foreach (var option in FenceDeviceReader.Endpoint(section)) yield return option;
         var user = section.Parsed("user", "a user name without a colon", t => t.Length > 0 && !t.Contains(':') ? t : null);
         yield return ("user", user ?? "");
         yield return Timeout(section);
@@ -35,7 +35,7 @@ internal static class HttpDeviceReader
     public static IEnumerable<(string, string)> SmartPlug(Section section)
     {
         RefusePasswords(section);
-        foreach (var option in DeviceReader.Endpoint(section)) yield return option;
+        foreach (var option in FenceDeviceReader.Endpoint(section)) yield return option;
         yield return ("mac", Hex(section, "mac", MacDigits, "the plug's MAC address, such as \"a8:03:2a:b1:23:45\""));
         yield return ("metering", section.Boolean("metering") ? "yes" : "no");
         if (!section.Boolean("login")) yield return ("secrets", "");
@@ -65,7 +65,7 @@ internal static class HttpDeviceReader
     public static void RefusePasswords(Section section)
     {
         foreach (var key in section.Keys.Where(key => key.Contains("password", StringComparison.Ordinal)).ToList())
-            DeviceReader.RefusePassword(section, key);
+            FenceDeviceReader.RefusePassword(section, key);
     }
 
     private static string? Milliseconds(string text) =>

@@ -15,7 +15,7 @@ internal static partial class WatchdogReader
     /// <param name="timers">The cluster's timers, read before.</param>
     public static WatchdogConfig? Read(Section host, Timers timers)
     {
-        if (host.Optional("watchdog", Reference.Template("watchdog")) is not { } section) return null;
+        if (host.Optional("watchdog", ReferenceConfig.Template("watchdog")) is not { } section) return null;
         // /dev/watchdog is another name of one of these; only by its number is the device found in /sys/class/watchdog.
         var device = section.Parsed("device", "/dev/watchdog and a number, as /dev/watchdog0", t => DevicePath().IsMatch(t) ? t : null);
         var timeout = section.Duration("timeout", MinTimeout, MaxTimeout);

@@ -39,7 +39,7 @@ public sealed record MemberSettings(
     public ImmutableSortedDictionary<string, string> SecretFiles { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
     /// <summary>The history database.</summary>
-    public CopySettings Copy { get; init; } = new(null, null);
+    public HistoryDatabaseSettings Copy { get; init; } = new(null, null);
 
     /// <summary>Where the machine's UUID, serial and batteries are read.</summary>
     public string SysfsDir { get; init; } = "/sys";
@@ -120,7 +120,7 @@ public sealed record TlsFiles(string CaFile, string CertificateFile, string KeyF
 /// <summary>The settings of the history database, in which a member archives the journal.</summary>
 /// <param name="PostgreSql">Server, database and user, as Npgsql reads them; null = a file in the state directory.</param>
 /// <param name="Password">Of that user; null where the server needs none.</param>
-public sealed record CopySettings(string? PostgreSql, Secret? Password)
+public sealed record HistoryDatabaseSettings(string? PostgreSql, Secret? Password)
 {
     /// <summary>False: this member keeps no history database.</summary>
     public bool Enabled { get; init; } = true;

@@ -34,7 +34,7 @@ public static class MemberSettingsReader
     /// <param name="files">Where secrets come from; default: the file system.</param>
     public static MemberSettingsResult Read(HoconDocument document, string baseFolder, IMemberFiles? files = null)
     {
-        var reader = new Reader(document, Reference.Root);
+        var reader = new Reader(document, ReferenceConfig.Root);
         var settings = ReadRoot(reader, baseFolder, files ?? new MemberFiles()) with { Akka = AkkaKeys.Read(document, reader.Root) };
         var errors = reader.Finish();
         return new(errors.Count == 0 ? settings : null, errors);
@@ -43,7 +43,7 @@ public static class MemberSettingsReader
     /// <summary>Dotted paths of all keys that reading this document asks for: for the test that compares them with the reference.</summary>
     public static IReadOnlyCollection<string> AskedKeys(HoconDocument document)
     {
-        var reader = new Reader(document, Reference.Root);
+        var reader = new Reader(document, ReferenceConfig.Root);
         ReadRoot(reader, "", new MemberFiles());
         AkkaKeys.Read(document, reader.Root);
         return reader.Asked;
@@ -91,7 +91,7 @@ public static class MemberSettingsReader
                 ("debug", LogThreshold.Debug))))
         {
             SecretFiles = secrets.Paths,
-            Copy = CopyReader.Read(member.Child("copy"), passwords),
+            Copy = HistoryDatabaseSettingsReader.Read(member.Child("copy"), passwords),
             Dashboard = DashboardSettings.Read(dashboard, secrets, etcd.Tls, heartbeat.Listen.Address, () => EndPoint(dashboard, "listen")),
             UpdateCommand = HealthReader.CommandWords(member, "update-command"),
             SysfsDir = secrets.PathOf(member, "sysfs-dir") ?? "",
@@ -126,7 +126,7 @@ public static class MemberSettingsReader
     private static ImmutableSortedDictionary<MemberName, PeerSettings> ReadPeers(Section member, MemberName self)
     {
         var peers = ImmutableSortedDictionary.CreateBuilder<MemberName, PeerSettings>();
-        foreach (var (name, section) in member.NamedEntries("peers", Reference.Template("peer")))
+        foreach (var (name, section) in member.NamedEntries("peers", ReferenceConfig.Template("peer")))
         {
             if (name == self.Value)
                 member.Refuse("peers", section.Origin, $"{name}, which is this member itself", "the other members only");

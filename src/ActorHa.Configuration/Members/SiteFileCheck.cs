@@ -14,7 +14,7 @@ public static class SiteFileCheck
     /// <param name="document">The file.</param>
     /// <param name="config">The cluster configuration; null if it is invalid, in which case the sections are not compared with it.</param>
     /// <param name="doubts">Collects warnings.</param>
-    public static IReadOnlyList<HoconError> Of(HoconDocument document, ClusterConfig? config, Doubts? doubts = null)
+    public static IReadOnlyList<HoconError> Of(HoconDocument document, ClusterConfig? config, ConfigWarnings? doubts = null)
     {
         if (document.Errors.Count > 0) return []; // what is missing may stand in a line that could not be read
         if (!document.Root.Fields.TryGetValue("members", out var members)) return [];
@@ -26,7 +26,7 @@ public static class SiteFileCheck
         {
             var alone = HoconObject.Empty(part.KeyOrigin);
             alone.Fields["member"] = part;
-            var read = MemberSettingsReader.Read(new HoconDocument(alone, [], true, ""), "", new ElsewhereFiles());
+            var read = MemberSettingsReader.Read(new HoconDocument(alone, [], true, ""), "", new AssumedMemberFiles());
             if (read.Settings is not { } settings)
             {
                 errors.AddRange(read.Errors.Select(e => e with { Key = Within(name, e.Key) }));
@@ -34,20 +34,20 @@ public static class SiteFileCheck
             }
             if (config is not null) errors.AddRange(Compare(name, part.KeyOrigin, settings, config));
             if (config is not null) doubts?.Warn(SecretCheck.Missing(document, $"members.{name}", part, settings, config));
-            if (doubts is not null) NameServers.LookAtMember(part.KeyOrigin, $"members.{name}", settings, doubts);
-            doubts?.Warn(MemberAddresses.OfEtcd($"members.{name}", part.Value, settings));
+            if (doubts is not null) DnsDependencyCheck.LookAtMember(part.KeyOrigin, $"members.{name}", settings, doubts);
+            doubts?.Warn(MemberAddressCheck.OfEtcd($"members.{name}", part.Value, settings));
             valid.Add((part, settings));
         }
         foreach (var (part, settings) in valid)
-            doubts?.Warn(MemberAddresses.OfPeers($"members.{settings.Name}", part.Value, settings, valid.Select(m => m.Settings)));
+            doubts?.Warn(MemberAddressCheck.OfPeers($"members.{settings.Name}", part.Value, settings, valid.Select(m => m.Settings)));
         // A test cluster may have all members on one machine.
         var isSpread = valid.Exists(m => !IPAddress.IsLoopback(m.Settings.Heartbeat.Listen.Address));
-        var unreached = valid.ToLookup(m => isSpread && MemberAddresses.IsNowhere(m.Settings.Heartbeat.Listen.Address));
+        var unreached = valid.ToLookup(m => isSpread && MemberAddressCheck.IsLoopbackOrAny(m.Settings.Heartbeat.Listen.Address));
         errors.AddRange(unreached[true].Select(m => new HoconError(
             ListenOf(m.Part).Origin,
             $"members.{m.Settings.Name}.heartbeat.listen",
             $"{m.Settings.Heartbeat.Listen.Address}",
-            MemberAddresses.Reached)));
+            MemberAddressCheck.Reached)));
         // Do not advise peers to send to an unreachable address.
         return [.. errors, .. valid.SelectMany(m => Addresses(m.Part.KeyOrigin, m.Settings, unreached[false].Select(w => w.Settings)))];
     }
@@ -60,7 +60,7 @@ public static class SiteFileCheck
     public static IReadOnlyList<HoconError> OfOwn(HoconDocument document, string folder, ClusterConfig? config, bool isHere)
     {
         if (document.Errors.Count > 0 || (!isHere && !document.Root.Fields.ContainsKey("member"))) return [];
-        var read = MemberSettingsReader.Read(document, folder, isHere ? null : new ElsewhereFiles());
+        var read = MemberSettingsReader.Read(document, folder, isHere ? null : new AssumedMemberFiles());
         // The agent may have environment variables that the operator's shell lacks.
         if (read.Settings is not { } settings) return [.. read.Errors.Where(e => !document.Unset.Contains(e.Key))];
         if (config is null) return [];
@@ -75,14 +75,14 @@ public static class SiteFileCheck
     /// <summary>Warnings about the addresses in a member's own file; empty if it has no valid member section.</summary>
     /// <param name="document">The file.</param>
     /// <param name="folder">The file's folder, which is the base of its relative paths.</param>
-    public static IReadOnlyList<HoconError> DoubtsOfOwn(HoconDocument document, string folder)
+    public static IReadOnlyList<HoconError> WarningsOfOwn(HoconDocument document, string folder)
     {
         if (!document.Root.Fields.TryGetValue("member", out var own)) return [];
-        if (MemberSettingsReader.Read(document, folder, new ElsewhereFiles()).Settings is not { } settings) return [];
-        var doubts = new Doubts();
-        doubts.Warn(MemberAddresses.OfBeats("member", own.Value, settings));
-        doubts.Warn(MemberAddresses.OfEtcd("member", own.Value, settings));
-        NameServers.LookAtMember(own.KeyOrigin, "member", settings, doubts);
+        if (MemberSettingsReader.Read(document, folder, new AssumedMemberFiles()).Settings is not { } settings) return [];
+        var doubts = new ConfigWarnings();
+        doubts.Warn(MemberAddressCheck.OfBeats("member", own.Value, settings));
+        doubts.Warn(MemberAddressCheck.OfEtcd("member", own.Value, settings));
+        DnsDependencyCheck.LookAtMember(own.KeyOrigin, "member", settings, doubts);
         return doubts.Warnings;
     }
 
@@ -125,7 +125,7 @@ public static class SiteFileCheck
         key.StartsWith("member", StringComparison.Ordinal) ? $"members.{name}{key["member".Length..]}" : key;
 
     /// <summary>Stands in for the files of another machine, and assumes that they exist and are valid.</summary>
-    internal sealed class ElsewhereFiles : IMemberFiles
+    internal sealed class AssumedMemberFiles : IMemberFiles
     {
         private static readonly byte[] Secret = System.Text.Encoding.ASCII.GetBytes(new string('c', 64));
 

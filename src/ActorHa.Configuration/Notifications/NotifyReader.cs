@@ -8,7 +8,7 @@ namespace ActorHa.Configuration;
 /// <summary>Reads the notification channels in <c>cluster.notify</c>. Each kind of channel has a line in <see cref="Channels"/>.</summary>
 internal static class NotifyReader
 {
-    private static readonly Dictionary<string, Func<string, Section, Doubts, IEnumerable<(string, string)>>> Channels = new()
+    private static readonly Dictionary<string, Func<string, Section, ConfigWarnings, IEnumerable<(string, string)>>> Channels = new()
     {
         ["command"] = (_, section, _) => Command(section),
         ["mail"] = (_, section, doubts) => Mail(section, doubts),
@@ -16,7 +16,7 @@ internal static class NotifyReader
     };
 
     public static ImmutableSortedDictionary<string, NotifyConfig> Read(
-        Section cluster, ImmutableSortedDictionary<string, DeviceConfig> devices, Doubts doubts)
+        Section cluster, ImmutableSortedDictionary<string, DeviceConfig> devices, ConfigWarnings doubts)
     {
         var targets = ImmutableSortedDictionary.CreateBuilder<string, NotifyConfig>(StringComparer.Ordinal);
         foreach (var (name, section) in cluster.NamedEntries("notify", TemplateOf))
@@ -27,7 +27,7 @@ internal static class NotifyReader
                 cluster.Refuse("notify", section.Origin, $"{name}, which is a fence device", "a name of its own", why);
             }
             var written = section.Text("by");
-            var by = Choices.Find(Channels.Keys, written) ?? written;
+            var by = KeywordValues.Find(Channels.Keys, written) ?? written;
             if (Channels.TryGetValue(by, out var read))
             {
                 var options = read(name, section, doubts).ToImmutableSortedDictionary(o => o.Item1, o => o.Item2, StringComparer.Ordinal);
@@ -43,10 +43,10 @@ internal static class NotifyReader
     private static HoconObject? TemplateOf(HoconObject? entry)
     {
         if (entry?.Fields.GetValueOrDefault("by")?.Value is not HoconScalar { Text: var by }) return null;
-        return Choices.Find(Channels.Keys, by) is { } channel ? Reference.Template("notify", channel) : null;
+        return KeywordValues.Find(Channels.Keys, by) is { } channel ? ReferenceConfig.Template("notify", channel) : null;
     }
 
-    private static IEnumerable<(string, string)> Mail(Section section, Doubts doubts)
+    private static IEnumerable<(string, string)> Mail(Section section, ConfigWarnings doubts)
     {
         RefusePasswords(section);
         var server = One(section, "server", "a mail server with its port, such as mail.example.org:587", IsServer);
@@ -61,7 +61,7 @@ internal static class NotifyReader
             doubts.Fault(several.Origin, section.PathOf("to"), "several addresses in one text", "each address in quotes of its own");
     }
 
-    private static string Security(Section section, string server, Doubts doubts)
+    private static string Security(Section section, string server, ConfigWarnings doubts)
     {
         var security = section.Word("security", "starttls", "tls", "none") ?? "";
         if (!server.EndsWith(":465", StringComparison.Ordinal)) return security;
@@ -72,7 +72,7 @@ internal static class NotifyReader
         return security;
     }
 
-    private static IEnumerable<(string, string)> Webhook(string name, Section section, Doubts doubts)
+    private static IEnumerable<(string, string)> Webhook(string name, Section section, ConfigWarnings doubts)
     {
         RefusePasswords(section);
         if (CaFile(section) is { } file) yield return ("ca-file", file);
@@ -95,7 +95,7 @@ internal static class NotifyReader
     private static void RefusePasswords(Section section)
     {
         foreach (var key in section.Keys.Where(k => k.Contains("password", StringComparison.Ordinal)))
-            DeviceReader.RefusePassword(section, key);
+            FenceDeviceReader.RefusePassword(section, key);
     }
 
     private static string One(Section section, string key, string form, Func<string, bool> isOne) =>

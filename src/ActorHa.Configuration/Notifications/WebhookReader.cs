@@ -17,7 +17,7 @@ internal static partial class WebhookReader
         ["ntfy.sh"] = "ntfy",
     };
 
-    public static IEnumerable<(string, string)> Read(string channel, Section section, Doubts doubts)
+    public static IEnumerable<(string, string)> Read(string channel, Section section, ConfigWarnings doubts)
     {
         var format = section.Word("format", WebhookOptions.Formats);
         if (format is not (null or WebhookOptions.DefaultFormat)) yield return ("format", format);
@@ -43,7 +43,7 @@ internal static partial class WebhookReader
         return chat;
     }
 
-    private static string Url(string channel, Section section, string? format, Doubts doubts)
+    private static string Url(string channel, Section section, string? format, ConfigWarnings doubts)
     {
         const string form = "a URL such as https://chat.example.org/hooks/ops, without a user name or password";
         if (section.Parsed("url", form, WebhookOptions.ParseUrl) is not { } url) return "";
@@ -56,7 +56,8 @@ internal static partial class WebhookReader
         return url.OriginalString;
     }
 
-    private static IEnumerable<(string Name, string Value)> Headers(string channel, Section headers, HashSet<string> seen, Doubts doubts)
+    private static IEnumerable<(string Name, string Value)> Headers(
+        string channel, Section headers, HashSet<string> seen, ConfigWarnings doubts)
     {
         foreach (var name in headers.Keys)
         {
@@ -77,13 +78,13 @@ internal static partial class WebhookReader
             // Not repeated in the message: it may be the secret itself, written here by mistake.
             if (!HeaderName().IsMatch(name)) section.Refuse("secrets", item.Origin, "another text", $"url, or {HeaderForm}");
             else if (!seen.Add(name)) section.Refuse("secrets", item.Origin, $"{name} a second time", "each name once, here or in headers");
-            else if (!Names.IsName(inFile))
+            else if (!ConfigNames.IsName(inFile))
                 section.Refuse("secrets", item.Origin, $"a secret that would be called {inFile}", "at most 32 characters");
             else yield return name;
         }
     }
 
-    private static void WarnOfSecret(string channel, Section section, string key, string what, Doubts doubts) => doubts.Warn(
+    private static void WarnOfSecret(string channel, Section section, string key, string what, ConfigWarnings doubts) => doubts.Warn(
         section.OriginOf(key),
         section.PathOf(key),
         $"{what} that looks like a secret",

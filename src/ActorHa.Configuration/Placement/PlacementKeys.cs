@@ -55,7 +55,7 @@ internal static class PlacementKeys
         }
         // Invalid values were already reported, and would look like contradictions.
         if (sections.Values.Any(section => section.IsBad("hosts") || section.IsBad("failover"))) return;
-        foreach (var (vm, key, found, expected, why) in OrderCycles.Find(vms).Concat(RuleConflicts.Find(vms, hosts)))
+        foreach (var (vm, key, found, expected, why) in StartOrderCycles.Find(vms).Concat(PlacementRuleConflicts.Find(vms, hosts)))
             sections[vm].Violate(key, found, expected, why);
 
         string Meant(string name, VmName self) =>

@@ -8,7 +8,7 @@ namespace ActorHa.Configuration;
 public sealed class PasswordHash
 {
     /// <summary>The limits of a password's length, in characters.</summary>
-    public const int Shortest = 10, Longest = 200;
+    public const int MinLength = 10, MaxLength = 200;
 
     /// <summary>What OWASP recommends for PBKDF2 with SHA-256.</summary>
     public const int UsualRounds = 600_000;

@@ -15,7 +15,7 @@ public static class SecretCheck
     public static IReadOnlyList<HoconError> OfOwn(HoconDocument file, ClusterConfig config)
     {
         if (file.Errors.Count > 0 || !file.Root.Fields.TryGetValue("member", out var own)) return [];
-        if (MemberSettingsReader.Read(file, "", new SiteFileCheck.ElsewhereFiles()).Settings is not { } settings) return [];
+        if (MemberSettingsReader.Read(file, "", new SiteFileCheck.AssumedMemberFiles()).Settings is not { } settings) return [];
         return settings.Cluster == config.Name ? [.. Missing(file, "member", own, settings, config)] : [];
     }
 
@@ -30,7 +30,7 @@ public static class SecretCheck
         foreach (var (name, secret) in settings.Secrets)
         {
             if ((secrets as HoconObject)?.Fields.GetValueOrDefault($"{name}-file") is not { } named) continue;
-            if (SavedPassword.Oddity(secret.RevealText()) is not { } oddity) continue;
+            if (PasswordFileCheck.Oddity(secret.RevealText()) is not { } oddity) continue;
             yield return new(
                 named.Value.Origin, $"member.secrets.{name}-file", $"a password that looks wrong: {oddity}",
                 "only the password, in UTF-8", "it is used exactly as written");

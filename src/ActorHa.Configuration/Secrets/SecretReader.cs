@@ -37,7 +37,7 @@ internal sealed class SecretReader(IMemberFiles files, string baseFolder)
             if (!fromFile && !key.EndsWith(Suffix, StringComparison.Ordinal)) continue; // stays unknown
             if (section.SaysNone(key)) continue;
             var name = fromFile ? key[..^"-file".Length] : key;
-            if (!Names.IsName(name[..^Suffix.Length]))
+            if (!ConfigNames.IsName(name[..^Suffix.Length]))
                 section.Refuse(key, section.KeyOriginOf(key), $"\"{key}\"", $"<device>{Suffix} or <device>{FileSuffix}");
             var secret = fromFile ? ReadFile(section, key) : ReadVariable(section, key);
             if (secret is null) continue;
@@ -55,7 +55,7 @@ internal sealed class SecretReader(IMemberFiles files, string baseFolder)
         if (text.Length % 2 == 0 && text.All(char.IsAsciiHexDigit) && text.Length / 2 >= leastBytes)
             return new(Convert.FromHexString(text));
         var found = text.All(char.IsAsciiHexDigit) ? $"a key of {text.Length} hexadecimal digits" : "a key that is not hexadecimal";
-        section.Refuse(key, SavedPassword.Oddity(text) is { } oddity ? $"{found}: {oddity}" : found,
+        section.Refuse(key, PasswordFileCheck.Oddity(text) is { } oddity ? $"{found}: {oddity}" : found,
             $"at least {2 * leastBytes} hexadecimal digits, an even number", "openssl rand -hex 32 writes one");
         return null;
     }

@@ -16,11 +16,11 @@ internal static class HealthReader
     /// <summary>Hosts scan their hypervisors this often, so a shorter task can begin and end between two scans.</summary>
     private static readonly TimeSpan ScanInterval = TimeSpan.FromSeconds(5);
 
-    public static HealthConfig? Read(Section vm, bool isContainer, Doubts doubts)
+    public static HealthConfig? Read(Section vm, bool isContainer, ConfigWarnings doubts)
     {
-        if (vm.Optional("health", Reference.Template("health")) is not { } section) return null;
+        if (vm.Optional("health", ReferenceConfig.Template("health")) is not { } section) return null;
         var probes = ImmutableSortedDictionary.CreateBuilder<string, ProbeConfig>(StringComparer.Ordinal);
-        foreach (var (name, probe) in section.NamedEntries("probes", _ => Reference.Template("probe")))
+        foreach (var (name, probe) in section.NamedEntries("probes", _ => ReferenceConfig.Template("probe")))
         {
             probes[name] = ReadProbe(probe, isContainer);
             WarnIfTooQuick(probe, probes[name], doubts);
@@ -101,7 +101,7 @@ internal static class HealthReader
         };
     }
 
-    private static void WarnIfTooQuick(Section section, ProbeConfig probe, Doubts doubts)
+    private static void WarnIfTooQuick(Section section, ProbeConfig probe, ConfigWarnings doubts)
     {
         var failsAfter = probe.Interval * probe.Misses;
         if (failsAfter > ScanInterval) return;

@@ -12,10 +12,10 @@ namespace ActorHa.Configuration;
 internal static class VmReader
 {
     private const long Mebibyte = 1L << 20;
-    private static readonly string[] Drivers = ["qemu", "libvirt", .. ProxmoxKind.All.Select(kind => kind.Driver)];
+    private static readonly string[] Drivers = ["qemu", "libvirt", .. ProxmoxGuestKind.All.Select(kind => kind.Driver)];
     private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static VmConfig Read(Section section, ImmutableSortedDictionary<MemberName, HostConfig> hosts, Doubts doubts)
+    public static VmConfig Read(Section section, ImmutableSortedDictionary<MemberName, HostConfig> hosts, ConfigWarnings doubts)
     {
         var driver = section.Word("driver", Drivers) ?? "";
         var definition = ReadDefinition(section, driver, out var definedMemoryMb);
@@ -30,8 +30,8 @@ internal static class VmReader
             Driver: driver,
             Definition: definition)
         {
-            MemoryIsTold = ProxmoxKind.Of(driver) is not null && section.Value("memory") is null,
-            Health = HealthReader.Read(section, isContainer: driver == ProxmoxKind.Container.Driver, doubts),
+            MemoryIsTold = ProxmoxGuestKind.Of(driver) is not null && section.Value("memory") is null,
+            Health = HealthReader.Read(section, isContainer: driver == ProxmoxGuestKind.Container.Driver, doubts),
             Preemptible = section.Boolean("preemptible"),
             SharedDevices = [.. section.Texts("shared-devices").Select(disk => disk.Text).Distinct()],
             OnGuestShutdown =
@@ -72,7 +72,7 @@ internal static class VmReader
     private static long ReadMemory(Section section, string driver, long definedMemoryMb)
     {
         // libvirt and Proxmox VE know the VM's memory, but an explicit value takes precedence.
-        if ((driver == "libvirt" || ProxmoxKind.Of(driver) is not null) && section.Value("memory") is null)
+        if ((driver == "libvirt" || ProxmoxGuestKind.Of(driver) is not null) && section.Value("memory") is null)
         {
             if (driver == "libvirt" && definedMemoryMb == 0 && !section.IsBad("definition"))
                 section.Refuse("memory", "nothing, and no <memory> in the definition", "the memory that it takes");
@@ -88,7 +88,8 @@ internal static class VmReader
         return driver switch
         {
             "libvirt" => ReadDomain(section, out definedMemoryMb),
-            _ when ProxmoxKind.Of(driver) is not null => section.Parsed("definition", "the VM's number, 100 to 999999999", AsVmid) ?? "",
+            _ when ProxmoxGuestKind.Of(driver) is not null =>
+                section.Parsed("definition", "the VM's number, 100 to 999999999", AsVmid) ?? "",
             _ => ReadArguments(section),
         };
     }
@@ -115,7 +116,7 @@ internal static class VmReader
         var arguments = section.Texts("definition");
         if (arguments.IsEmpty && !section.IsBad("definition"))
             section.Refuse("definition", "an empty list", "the arguments of the program, one string each");
-        foreach (var own in arguments.Where(a => QemuArguments.AreTheDriversOwn(a.Text)))
+        foreach (var own in arguments.Where(a => QemuArguments.IsReservedForDriver(a.Text)))
             section.Refuse("definition", own.Origin, own.Describe(), "no -name, -pidfile or -daemonize: the driver sets them itself");
         return JsonSerializer.Serialize(arguments.Select(a => a.Text), Readable);
     }

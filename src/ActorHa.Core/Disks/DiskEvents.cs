@@ -39,14 +39,14 @@ public sealed record VmDisksChanged(
     VmName Vm, Epoch Epoch, string Definition, DiskSet Disks, FileDefinition? File, ImmutableArray<ReplacedDisk> Replaced) : Event
 {
     /// <summary>A nightly backup leaves one overlay for each disk, perhaps under a new name each time.</summary>
-    private const int MostOverlays = 64;
+    private const int MaxOverlays = 64;
 
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index)
     {
         if (s.Vm(Vm).Epoch != Epoch || !s.Config.Vms.TryGetValue(Vm, out var config)) return s;
         var replaced = s.ReplacedDisks.RemoveAll(disk => Disks.Has(disk.Name)).AddRange(Replaced);
-        var oldest = replaced.Where(disk => !disk.WasInFile).SkipLast(MostOverlays);
+        var oldest = replaced.Where(disk => !disk.WasInFile).SkipLast(MaxOverlays);
         return s.With(Vm, v => v with { File = File, Writes = null }) with
         {
             Config = s.Config with { Vms = s.Config.Vms.SetItem(Vm, config with { Definition = Definition }) },

@@ -67,7 +67,7 @@ internal static class DiskRules
     private static bool HasOutlivedOthers(ClusterState s, View v, in SeenVm own) =>
         own is { Owned: true, State: { RanByHand: true, Active: true, Search: null, Outside: null }, Seen.Condition: VmCondition.Running }
         && own.Seen.Epoch == own.State.Epoch && s.Maintenance is null && s.OperationOf(own.Vm) is null
-        && !Copies.RunsElsewhere(s, v, own.Vm);
+        && !VmProcesses.RunsElsewhere(s, v, own.Vm);
 
     private static string Tied(VmName vm, VmPin pin) => $"{vm} is neither moved from {pin.Host} nor failed over: {pin.Reason}";
 

@@ -20,7 +20,7 @@ internal static class RunningDisks
         var (vm, state, seen, owned) = found;
         if (seen.Disks is not { } live || found.Config is null) return null;
         var isFoundAlone = !state.Active && Presence.Of(s, vm, v.Self).Reason == PresenceReason.Copy && seen.Activity.IsInert != true;
-        if (isFoundAlone || Presence.IsReported(s, vm, v.Self)) return Copies.RunsElsewhere(s, v, vm) ? null : live;
+        if (isFoundAlone || Presence.IsReported(s, vm, v.Self)) return VmProcesses.RunsElsewhere(s, v, vm) ? null : live;
         // What an earlier ownership had on this host is older than what the VM has written elsewhere since.
         if (!owned || (seen.DisksEpoch != state.Epoch && live.Pid != state.Adopted)) return null;
         // So is what its process had, if an operator has run the VM elsewhere since that ended.

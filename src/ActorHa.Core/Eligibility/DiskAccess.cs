@@ -15,11 +15,11 @@ internal static class DiskAccess
                 q.Say(v is null ? $"cannot leave {pin.Host}: {pin.Reason}" : $"has a disk that only {pin.Host} has"),
             OldCopy when NewestData.OfCopies(s, vm, host) is { IsYes: false } data => q.Say($"cannot run on {host}: {data.Reason}"),
             // A guest that has written to its copy would lose those writes if it were stopped for another copy.
-            UnwrittenCopy when !Replicas.HasDiverged(s, vm, host) => Check(OldCopy, q),
+            UnwrittenCopy when !DrbdCopies.HasDiverged(s, vm, host) => Check(OldCopy, q),
             OutdatedCopy when q.VmState.Replication is { } r && (r.On(host).Outdated is not null || r.Takeover is not null) =>
                 q.Say($"may have newer data on {r.Source} than on {host}"),
             // An operator's own migration can copy whole disks.
-            NoReplica when q is { VmState.Replication: { } r, Request: null } && ReplicaHosts.WhyNot(s, q.Config, r, host) is { } why =>
+            NoReplica when q is { VmState.Replication: { } r, Request: null } && ZfsReplicaHosts.WhyNot(s, q.Config, r, host) is { } why =>
                 q.Say($"has its newest data on {r.Source}, and {why}"),
             DataElsewhere => q.Say(WhyDataElsewhere(s, q.VmState, host)),
             DiskInUse => q.Say(s.Derived.Disks(v!).WhyWait(vm)),

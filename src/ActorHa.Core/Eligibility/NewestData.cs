@@ -58,7 +58,7 @@ public readonly record struct NewestData(bool? IsThere, string Reason)
         if (OfDevices(s, vm, host, report) is { IsYes: false } device) return device;
         foreach (var resource in used.Replicas.Names)
         {
-            var writer = Replicas.Of(s, resource)?.Writer ?? used.Host;
+            var writer = DrbdCopies.Of(s, resource)?.Writer ?? used.Host;
             var copy = report.Expected(resource, isConnected: !isAlone && s.Host(writer).IsLiving);
             if (OfReplica(s, host, copy) is { IsYes: false } replica) return replica;
         }
@@ -77,8 +77,8 @@ public readonly record struct NewestData(bool? IsThere, string Reason)
     /// <summary>Rule 23: the answer for a copy of a DRBD resource. A copy that has lost its link cannot know it by itself.</summary>
     internal static NewestData OfReplica(ClusterState s, MemberName host, ReplicaCopy copy)
     {
-        var known = Replicas.Of(s, copy.Resource);
-        if (known is { Peer: PeerCopy.Diverged }) return Unknown(Replicas.Divergence(copy.Resource, known.Writer));
+        var known = DrbdCopies.Of(s, copy.Resource);
+        if (known is { Peer: PeerCopy.Diverged }) return Unknown(DrbdCopies.Divergence(copy.Resource, known.Writer));
         if (!copy.IsUsable) return No(Its($"is {copy.Detail}"));
         // DRBD promotes a copy without the handler's word only while it is in sync.
         if (known is null) return copy.IsPrimary ? Yes : Unknown(Its("is not known to have the newest data"));
@@ -90,7 +90,7 @@ public readonly record struct NewestData(bool? IsThere, string Reason)
             PeerCopy.Current or PeerCopy.Newer when copy.IsUpToDate => Yes,
             PeerCopy.Current or PeerCopy.Newer => Unknown(Its($"was detached, and may have missed the last writes of {known.Writer}")),
             PeerCopy.Unguarded when isVouchedFor => Yes,
-            PeerCopy.Unguarded => Unknown(Its($"can fall behind unnoticed: the resource needs {Replicas.Settings}")),
+            PeerCopy.Unguarded => Unknown(Its($"can fall behind unnoticed: the resource needs {DrbdCopies.Settings}")),
             _ => No(Its($"may be older than that on {known.Writer}")),
         };
 

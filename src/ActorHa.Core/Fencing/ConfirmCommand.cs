@@ -64,7 +64,7 @@ public static class ConfirmCommand
         {
             // A join is a sign of life too, even if no heartbeat has arrived yet.
             var joined = v.Now - v.HeardOf(peer);
-            if (peer.LifeLearned > v.Started && joined < ConfirmSilence)
+            if (peer.BootLearnedAt > v.Started && joined < ConfirmSilence)
                 return $"{host} joined {Seconds(joined)} ago: refused within {Seconds(ConfirmSilence)} of a sign of life";
             // An agent that has just started has not listened for long enough to judge a silence.
             var listened = v.Now - v.Started;

@@ -18,7 +18,7 @@ internal static class FenceBrake
         var left = s.Config.Hosts.Keys.Count(h => h != host && s.Host(h).IsFit);
         if (mayLeaveHalf && hosts > 2) needed = (hosts + 1) / 2;
         var closed = s.Config.Hosts.Keys.Where(h => h != host && s.Host(h).TakesFenceSlot).ToList();
-        if (mayLeaveHalf && left >= needed && closed.Count >= MostClosed(s))
+        if (mayLeaveHalf && left >= needed && closed.Count >= MaxClosed(s))
             return $"{host} may not be fenced yet: the fence of {string.Join(" or ", closed)} must end first";
         return left >= needed ? null : $"{host} may not be fenced: only {left} other host(s) eligible to take over, {needed} needed";
     }
@@ -45,7 +45,7 @@ internal static class FenceBrake
     }
 
     /// <summary>How many hosts may have a fence pending at once.</summary>
-    public static int MostClosed(ClusterState s) => Math.Max(1, (s.Config.Hosts.Count - 1) / 2);
+    public static int MaxClosed(ClusterState s) => Math.Max(1, (s.Config.Hosts.Count - 1) / 2);
 }
 
 /// <summary>

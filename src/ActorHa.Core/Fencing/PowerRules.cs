@@ -20,7 +20,8 @@ internal static class PowerRules
     {
         if (WhyNever(s, v, host) is { } never) return never;
         // Power on only after the failover is recorded: each VM is running, waiting with a reason, or refused.
-        var open = s.Vms.FirstOrDefault(vm => vm.Value.Owner?.Host == host && !s.IsOwned(vm.Key) && vm.Value.Wanted && vm.Value.Waiting is null);
+        var open =
+            s.Vms.FirstOrDefault(vm => vm.Value.Owner?.Host == host && !s.IsOwned(vm.Key) && vm.Value.Wanted && vm.Value.Waiting is null);
         return open.Value is not null ? $"the failover of {open.Key} is not recorded yet" : null;
     }
 
@@ -123,7 +124,8 @@ internal static class PowerRules
         foreach (var (host, h) in s.EachHost())
         {
             if (!StaysOff(h) || h.Drill is not null || !IsWantedBack(s, v, host)) continue;
-            if (h.PowerOn is { } order && !(order.Executor == v.Self && order.Run != v.Run) && v.SinceLearned(order.Index) < s.Config.Timers.TakeoverAfter * 4) continue;
+            if (h.PowerOn is { } order && !(order.Executor == v.Self && order.Run != v.Run)
+                && v.SinceLearned(order.Index) < s.Config.Timers.TakeoverAfter * 4) continue;
             if (s.Maintenance is not null) { no.Say(host.Value, $"{host} is not powered on: maintenance is on"); continue; }
             if (h.Fences >= s.Config.Policies.MaxFences)
             {
@@ -150,13 +152,14 @@ internal static class PowerRules
 
     private static bool IsWantedBack(ClusterState s, View v, MemberName host) =>
         s.Config.Policies.PowerOnAfterFence != PowerOnPolicy.StayOff
-        || s.Derived.FollowedReplicas.Any(vm => s.Vm(vm).Replication?.Source == host && ReplicaHosts.IsSourceAwaited(s, v, vm));
+        || s.Derived.FollowedReplicas.Any(vm => s.Vm(vm).Replication?.Source == host && ZfsReplicaHosts.IsSourceAwaited(s, v, vm));
 
     /// <summary>Hosts that the policy powers on without quorum, because quorum may never return without them.</summary>
     public static IEnumerable<MemberName> AgainWithoutQuorum(ClusterState s, View v) =>
         s.Config.Policies.PowerOnAfterFence == PowerOnPolicy.StayOff || s.Maintenance is not null
             ? []
-            : s.Hosts.Where(e => StaysOff(e.Value) && e.Value.Fences < s.Config.Policies.MaxFences && IsDue(v, e.Key) && WhyNotWithoutQuorum(s, v, e.Key) is null).Select(e => e.Key);
+            : s.Hosts.Where(e => StaysOff(e.Value) && e.Value.Fences < s.Config.Policies.MaxFences && IsDue(v, e.Key)
+                && WhyNotWithoutQuorum(s, v, e.Key) is null).Select(e => e.Key);
 
     /// <summary>The first attempt is immediate. Each later one waits until the time without quorum has doubled.</summary>
     private static bool IsDue(View v, MemberName host) => !v.OnWithoutQuorum.TryGetValue(host, out var on)

@@ -105,7 +105,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
             {
                 if (other == host || !state.IsFit) continue;
                 if (other != v.Self && v.Peer(other).Verdict != Verdict.Alive) continue;
-                var came = other == v.Self ? v.CameUp : v.Peer(other).LifeLearned;
+                var came = other == v.Self ? v.CameUp : v.Peer(other).BootLearnedAt;
                 if (!(came > Lived) || v.Now - came > _timers.StartupGrace) return false;
             }
             return true;

@@ -51,7 +51,7 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
     private bool WaitsForAnAnswer(VmName vm)
     {
         if (Searches.WaitsFor(s, vm, host)) return true;
-        if (ReplicaHosts.HasAllWritesOf(s, vm, host)) return true;
+        if (ZfsReplicaHosts.HasAllWritesOf(s, vm, host)) return true;
         if (DiskConflictOf(vm) is { Unmanaged: null } conflict && s.Vm(conflict.Other).Search?.Awaits(host) == true) return true;
         if (asker != v.Self && MayWaitUnseen(vm)) return true;
         return IsDownOn(v.Self, vm) && v.Described.GetValueOrDefault(vm)?.NeedsOthersOff == true;
@@ -63,14 +63,14 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
     private bool MayWaitUnseen(VmName vm)
     {
         if (IsDownOn(asker, vm)) return true;
-        if (!Placer.IsHomeless(s, vm) || s.Vm(vm).Waiting is null) return false;
+        if (!Placer.NeedsHost(s, vm) || s.Vm(vm).Waiting is null) return false;
         return Placer.Place(s, Eligibility.UsableHosts(s, v)).Any(placed => placed.Vm == vm && placed.Host is not null);
     }
 
     /// <summary>A new VM that runs on another host is adopted there, so it waits for this host only when the others have looked.</summary>
     private bool IsNewAndNotFound(VmName vm)
     {
-        if (!Placer.IsHomeless(s, vm) || !HostReports.IsToLook(s, _state, vm)) return false;
+        if (!Placer.NeedsHost(s, vm) || !HostReports.IsToLook(s, _state, vm)) return false;
         foreach (var (other, state) in s.Derived.Configured)
         {
             var canLook = other == v.Self || v.Peer(other).IsHeard;
@@ -81,5 +81,5 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
 
     private bool IsDownOn(MemberName owner, VmName vm) => s.Owns(owner, vm) && s.Vm(vm) is { Wanted: true, Active: false };
 
-    private DiskConflict? DiskConflictOf(VmName vm) => Placer.IsHomeless(s, vm) ? s.Derived.Disks(v).Conflict(vm) : null;
+    private DiskConflict? DiskConflictOf(VmName vm) => Placer.NeedsHost(s, vm) ? s.Derived.Disks(v).Conflict(vm) : null;
 }

@@ -140,7 +140,7 @@ public static class Forecast
 
         // The host may write until its watchdog fires, so that wait counts as lost.
         ReplicaReport AtProof(VmName vm, ReplicaReport report) =>
-            report.Use == ReplicaUse.Failover && report.Snapshot?.TakenAt - wait < ReplicaHosts.Oldest(s.Config.Vms[vm], v.Wall)
+            report.Use == ReplicaUse.Failover && report.Snapshot?.TakenAt - wait < ZfsReplicaHosts.Oldest(s.Config.Vms[vm], v.Wall)
                 ? report with { Use = ReplicaUse.Move, Problem = "after the watchdog's wait its replica is older than max-data-loss" }
                 : report;
     }

@@ -6,7 +6,7 @@ namespace ActorHa.Core;
 internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<MemberName> usable, ForecastFacts facts)
 {
     /// <summary>A round places all VMs. Another is needed only after a VM has made room, or would have failed on a host.</summary>
-    private const int MostRounds = 12;
+    private const int MaxRounds = 12;
 
     private readonly OrderedDictionary<VmName, VmForecast> _outcomes = [];
     private readonly Dictionary<VmName, string> _notes = [];
@@ -20,7 +20,7 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
     /// <summary>What becomes of the lost VMs, and of those that make room for them.</summary>
     public ImmutableArray<VmForecast> Play(IReadOnlyCollection<VmName> lost)
     {
-        for (var round = 0; round < MostRounds && Round() is { Count: > 0 } events; round++) _s = _s.Evolve(events, _s.Index + 1);
+        for (var round = 0; round < MaxRounds && Round() is { Count: > 0 } events; round++) _s = _s.Evolve(events, _s.Index + 1);
         // A VM that was waiting for a rule may start now, because the loss has taken the other VM out of its way.
         var freed = _s.Derived.Relations.Placed.Where(vm => _outcomes.GetValueOrDefault(vm)?.Target is not null);
         var affected = lost.Concat(_displaced).Concat(freed).ToHashSet();

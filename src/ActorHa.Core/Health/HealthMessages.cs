@@ -60,17 +60,17 @@ public sealed record RunProbe(long Id, VmName Vm, ProbeConfig? Probe) : HealthEf
 public sealed record ResumeGuest(VmName Vm) : HealthEffect;
 
 /// <summary>Report to the decision loop.</summary>
-public sealed record SayGuests(GuestsSaid Said) : HealthEffect;
+public sealed record SayGuests(GuestHealthReported Said) : HealthEffect;
 
 /// <summary>What this member has found out about the monitored guests.</summary>
 /// <param name="Own">The guests of this host.</param>
 /// <param name="Others">Its checks of failures that other hosts have recorded.</param>
 /// <param name="At">When all of this was last true.</param>
-public sealed record GuestsSaid(
+public sealed record GuestHealthReported(
     ImmutableSortedDictionary<VmName, GuestReport> Own, ImmutableSortedDictionary<VmName, CheckReport> Others, Instant At) : QuorumMessage
 {
     /// <summary>Nothing is monitored.</summary>
-    public static readonly GuestsSaid Nothing =
+    public static readonly GuestHealthReported Nothing =
         new(ImmutableSortedDictionary<VmName, GuestReport>.Empty, ImmutableSortedDictionary<VmName, CheckReport>.Empty, default);
 }
 

@@ -11,11 +11,11 @@ public sealed class HealthMonitor
     /// <summary>How long a reading of a VM's disks may take.</summary>
     public static readonly TimeSpan DiskTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The minimum time between two steps, which with <see cref="MostPerStep"/> limits the probes to 200 a second.</summary>
+    /// <summary>The minimum time between two steps, which with <see cref="MaxPerStep"/> limits the probes to 200 a second.</summary>
     public static readonly TimeSpan ShortestStep = TimeSpan.FromMilliseconds(100);
 
-    private const int MostPerStep = 20;
-    private const int MostOpen = 256;
+    private const int MaxPerStep = 20;
+    private const int MaxOpen = 256;
 
     /// <summary>The guests of other hosts are probed at this many times their interval.</summary>
     private const int OthersFactor = 6;
@@ -23,7 +23,7 @@ public sealed class HealthMonitor
     private static readonly TimeSpan WhileBooting = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DisksEvery = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LostDisksEvery = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LongestResumePause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxResumePause = TimeSpan.FromSeconds(30);
 
     /// <summary>Findings are repeated this often while one of them could lead to an action; see <see cref="HealthRules.Stale"/>.</summary>
     private static readonly TimeSpan RepeatEvery = TimeSpan.FromSeconds(5);
@@ -31,7 +31,7 @@ public sealed class HealthMonitor
     private readonly SortedDictionary<VmName, MonitoredGuest> _guests = [];
     private readonly Dictionary<long, (MonitoredGuest Guest, ProbeState Probe)> _open = [];
     private readonly List<(long Id, ProbeAnswer Answer)> _answers = [];
-    private GuestsSaid _said = GuestsSaid.Nothing;
+    private GuestHealthReported _said = GuestHealthReported.Nothing;
     private long _lastId;
 
     /// <summary>When the next step is due without any input; null = never.</summary>
@@ -89,9 +89,9 @@ public sealed class HealthMonitor
         {
             if (guest is not { IsJudged: true, Sign: GuestSign.IoError, State.Health: null or { Restart: null } }) continue;
             if (!(guest.Disks.LastAsked >= guest.GraceFrom) || guest.Disks.Misses > 0) continue;
-            var (count, last) = now - guest.Resumes.At < LongestResumePause * 2 ? guest.Resumes : default;
+            var (count, last) = now - guest.Resumes.At < MaxResumePause * 2 ? guest.Resumes : default;
             var pause = LostDisksEvery * (1 << Math.Min(count, 4));
-            if (now - last < (pause < LongestResumePause ? pause : LongestResumePause)) continue;
+            if (now - last < (pause < MaxResumePause ? pause : MaxResumePause)) continue;
             guest.Resumes = (count + 1, now);
             yield return new ResumeGuest(guest.Vm);
         }
@@ -111,7 +111,7 @@ public sealed class HealthMonitor
                 else WakeAt(at);
             }
         }
-        var room = Math.Min(MostPerStep, MostOpen - _open.Count);
+        var room = Math.Min(MaxPerStep, MaxOpen - _open.Count);
         if (due.Count > room) WakeAt(now + ShortestStep);
         var runs = new List<RunProbe>();
         foreach (var (_, guest, probe) in due.OrderBy(d => d.Probe.Asked is { } asked && asked > d.At ? asked : d.At).Take(room))
@@ -143,7 +143,7 @@ public sealed class HealthMonitor
         return guest.Probes.Any(p => p.FirstMiss > guest.Disks.Asked) ? TimeSpan.Zero : DisksEvery;
     }
 
-    private GuestsSaid? Report(GuestFindings findings, Instant now)
+    private GuestHealthReported? Report(GuestFindings findings, Instant now)
     {
         var own = ImmutableSortedDictionary.CreateBuilder<VmName, GuestReport>();
         var others = ImmutableSortedDictionary.CreateBuilder<VmName, CheckReport>();

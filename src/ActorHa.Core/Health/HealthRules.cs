@@ -7,7 +7,7 @@ internal static class HealthRules
     public static readonly TimeSpan Stale = TimeSpan.FromSeconds(15);
 
     /// <summary>After a failover, many guests answer within the same second.</summary>
-    private const int MostPerEntry = 50;
+    private const int MaxPerEntry = 50;
 
     /// <summary>Why a guest is neither probed nor acted on at present; null = it is.</summary>
     /// <param name="s">The state.</param>
@@ -39,7 +39,7 @@ internal static class HealthRules
         foreach (var own in s.Own(v))
         {
             if (own.State.Health is null && own.Config?.Health is null) continue;
-            if (own.State.Active && Change(s, v, own, no) is { } change && (changes ??= []).Count < MostPerEntry) changes.Add(change);
+            if (own.State.Active && Change(s, v, own, no) is { } change && (changes ??= []).Count < MaxPerEntry) changes.Add(change);
         }
         return Entry("guest", changes);
     }
@@ -51,7 +51,7 @@ internal static class HealthRules
         foreach (var (vm, (index, result)) in v.Guests.Others)
         {
             if (s.Vm(vm).Health?.Failure is not { } failure || failure.Index != index) continue;
-            if (failure.Checks.GetValueOrDefault(v.Self)?.Result == result || (changes ??= []).Count >= MostPerEntry) continue;
+            if (failure.Checks.GetValueOrDefault(v.Self)?.Result == result || (changes ??= []).Count >= MaxPerEntry) continue;
             changes.Add(($"{v.Self} {Describe(vm, failure.Cause, result)}", new GuestChecked(vm, s.Vm(vm).Epoch, index, v.Self, result)));
         }
         return Entry("guest-check", changes);

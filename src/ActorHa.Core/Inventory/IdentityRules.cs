@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 internal static class IdentityRules
 {
     /// <summary>Keeps an entry well below the journal's limit.</summary>
-    private const int MostPerEntry = 100;
+    private const int MaxPerEntry = 100;
 
     /// <summary>One host records which guest each VM is, and that it was destroyed. Every member raises the alarm.</summary>
     public static Decision? Follow(ClusterState s, View v, Refusals no)
@@ -23,7 +23,7 @@ internal static class IdentityRules
             var vm = described.Vm;
             if (Change(described) is not { } change || !DescribeRules.IsMine(s, v, vm) || !s.AllRead(change)) continue;
             if (change is VmDestroyed destroyed) return Decision.Record("identity", $"{vm} was destroyed: {destroyed.Reason}", destroyed);
-            if ((identified ??= []).Count < MostPerEntry) identified.Add((VmIdentified)change);
+            if ((identified ??= []).Count < MaxPerEntry) identified.Add((VmIdentified)change);
         }
         if (identified is null) return null;
         return Decision.Record(

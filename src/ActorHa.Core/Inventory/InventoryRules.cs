@@ -6,7 +6,7 @@ namespace ActorHa.Core;
 internal static class InventoryRules
 {
     /// <summary>Keeps an entry well below the journal's limit.</summary>
-    private const int MostPerEntry = 100;
+    private const int MaxPerEntry = 100;
 
     /// <summary>The guests that the cluster does not manage. It comes before any report or search, which vouches for it.</summary>
     public static Decision? Guests(ClusterState s, View v, Refusals no)
@@ -22,9 +22,9 @@ internal static class InventoryRules
         [
             .. guests.Where(guest => known.Guests.GetValueOrDefault(guest.Key) != guest)
                 .Where(guest => !LowSpacePolicy.HoldsBack(s, v, guest, known))
-                .OrderByDescending(guest => guest.IsRunning).Take(MostPerEntry),
+                .OrderByDescending(guest => guest.IsRunning).Take(MaxPerEntry),
         ];
-        ImmutableArray<string> removed = [.. known.Guests.Keys.Except(guests.Select(guest => guest.Key)).Take(MostPerEntry)];
+        ImmutableArray<string> removed = [.. known.Guests.Keys.Except(guests.Select(guest => guest.Key)).Take(MaxPerEntry)];
         var recorded = new InventoryChanged(v.Self, known.Incarnation, changed, removed) { Processes = known.Processes };
         var isOfEarlierBoot = last is { Guests.IsEmpty: false } && last.Incarnation != known.Incarnation;
         if ((isOfEarlierBoot || changed.Length + removed.Length > 0) && s.AllRead(recorded))
@@ -82,7 +82,7 @@ internal static class InventoryRules
     private static Decision Ended(ClusterState s, View v, in SeenVm found, InventoryChanged gone)
     {
         var (vm, _, seen, _) = found;
-        if (seen.EndedBy is not { } by || found.Config is not { } config || Copies.RunsElsewhere(s, v, vm))
+        if (seen.EndedBy is not { } by || found.Config is not { } config || VmProcesses.RunsElsewhere(s, v, vm))
             return Decision.Record("inventory", $"the process of {vm} on {v.Self} has ended", gone);
         return Decision.Record(
             "inventory", $"{vm} on {v.Self} was ended by {by}", [gone, .. OperationRecords.StaysStopped(s, v, vm, by, config)]);

@@ -78,7 +78,7 @@ internal static class OutsideRules
     private static bool HasArrived(ClusterState s, View v, in SeenVm found)
     {
         if (!IsTheOneThatLeft(s, found)) return false;
-        if (Copies.HasUnowned(s, found.Vm, v.Self)) return true;
+        if (VmProcesses.HasUnowned(s, found.Vm, v.Self)) return true;
         var isTarget = s.OperationOf(found.Vm)?.Migration?.Target == v.Self;
         return isTarget || found is { Owned: true, State.Active: true };
     }
@@ -109,7 +109,7 @@ internal static class OutsideRules
 
     /// <summary>For a process that operators started here. If another host has one now, the guest went there.</summary>
     private static bool WasOnlyUnownedProcess(ClusterState s, View v, VmName vm) =>
-        Copies.HasUnowned(s, vm, v.Self) && !Copies.RunsElsewhere(s, v, vm);
+        VmProcesses.HasUnowned(s, vm, v.Self) && !VmProcesses.RunsElsewhere(s, v, vm);
 
     private static bool IsSentToMember(VmMigration? migration) =>
         migration is { Phase: >= MigrationPhase.Sending and not MigrationPhase.Cancelling } or { WasSent: true };

@@ -18,7 +18,7 @@ public static class JournalCodec
         .ToImmutableSortedDictionary(t => t.Name, t => t, StringComparer.Ordinal);
 
     /// <summary>etcd refuses requests over 1.5 MiB (--max-request-bytes), and a refused entry would be resent forever.</summary>
-    public const int MostBytes = 1 << 20;
+    public const int MaxBytes = 1 << 20;
 
     /// <summary>The space reserved for an entry's explanation and evidence, which have their own limits.</summary>
     private const int Around = 128 << 10;
@@ -45,7 +45,7 @@ public static class JournalCodec
     public static string? WhyTooLarge(params IEnumerable<Event> events)
     {
         var bytes = events.Sum(SizeOf) + Around;
-        return bytes <= MostBytes ? null : $"an entry of {bytes} bytes: the journal's limit is {MostBytes}";
+        return bytes <= MaxBytes ? null : $"an entry of {bytes} bytes: the journal's limit is {MaxBytes}";
     }
 
     /// <summary>The bytes that an event takes in an entry.</summary>
@@ -63,7 +63,8 @@ public static class JournalCodec
         {
             var entry = JsonSerializer.Deserialize<JournalEntry>(bytes, Options) ?? throw new UnknownEntryException("an empty entry");
             // A missing field is read as null or default. Refuse it here, or applying the entry would fail later.
-            return entry is { Id: not null, Because: not null, Previous: not null, StateAfter: not null, Events.IsDefault: false } && !entry.Events.Contains(null!)
+            return entry is { Id: not null, Because: not null, Previous: not null, StateAfter: not null, Events.IsDefault: false }
+                && !entry.Events.Contains(null!)
                 ? entry
                 : throw new UnknownEntryException("an entry with missing fields");
         }
@@ -116,7 +117,8 @@ public static class JournalCodec
     {
         private readonly ConditionalWeakTable<ClusterConfig, byte[]> _written = [];
 
-        public override ClusterConfig? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => JsonSerializer.Deserialize<ClusterConfig>(ref reader, Plain);
+        public override ClusterConfig? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            JsonSerializer.Deserialize<ClusterConfig>(ref reader, Plain);
 
         public override void Write(Utf8JsonWriter writer, ClusterConfig value, JsonSerializerOptions options) =>
             writer.WriteRawValue(_written.GetValue(value, c => JsonSerializer.SerializeToUtf8Bytes(c, Plain)), skipInputValidation: true);

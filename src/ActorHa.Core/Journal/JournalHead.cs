@@ -18,13 +18,13 @@ public sealed record JournalHead(long Lineage, long Index, string Hash)
     public long Position => (Lineage - 1 << 48) + Index;
 
     /// <summary>The generation of a position.</summary>
-    public static long LineOf(long position) => (position >> 48) + 1;
+    public static long GenerationOf(long position) => (position >> 48) + 1;
 
     /// <summary>The index of a position.</summary>
     public static long IndexOf(long position) => position & (1L << 48) - 1;
 
     /// <summary>A position, formatted for display.</summary>
-    public static string Name(long position) => LineOf(position) is > 1 and var line ? $"{line}:{IndexOf(position)}" : $"{position}";
+    public static string Name(long position) => GenerationOf(position) is > 1 and var line ? $"{line}:{IndexOf(position)}" : $"{position}";
 
     /// <summary>The value stored under <c>head</c>: <c>lineage:index:hash</c>.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Lineage}:{Index}:{Hash}");

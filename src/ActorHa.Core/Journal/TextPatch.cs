@@ -55,7 +55,7 @@ public static class TextPatch
     {
         if (pieces.IsDefault || !pieces.All(piece => Fits(original, piece))) return null;
         var total = pieces.Sum(piece => (long)piece.Length + piece.Text.Length);
-        if (total > JournalCodec.MostBytes) return null;
+        if (total > JournalCodec.MaxBytes) return null;
         return string.Create((int)total, pieces, (rest, all) =>
         {
             foreach (var piece in all)

@@ -66,4 +66,4 @@ public sealed record LinkView
 }
 
 /// <summary>The links have changed.</summary>
-public sealed record LinksSaid(LinkView Links) : QuorumMessage;
+public sealed record LinksReported(LinkView Links) : QuorumMessage;

@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 internal static class FailbackRules
 {
     /// <summary>After so many attempts an operator has to look.</summary>
-    public const int MostAttempts = 3;
+    public const int MaxAttempts = 3;
 
     /// <summary>What records that an operator has chosen this host for these VMs.</summary>
     public static IEnumerable<Event> Keep(ClusterState s, IEnumerable<VmName> vms, MemberName host) =>
@@ -27,7 +27,7 @@ internal static class FailbackRules
                 continue;
             }
             if (!IsDue(s, vm, home) || !Eligibility.IsOpen(s, home)) continue;
-            if (state.Failbacks is { Count: >= MostAttempts }) no.Alarm(AlarmKind.Failback, vm.Value, GivenUp(vm, state, home));
+            if (state.Failbacks is { Count: >= MaxAttempts }) no.Alarm(AlarmKind.Failback, vm.Value, GivenUp(vm, state, home));
             else if (Eligibility.Of(Purpose.Failback, s, v, vm, home) is { Kind: ObstacleKind.FailedThere } failed)
                 no.Alarm(AlarmKind.Failback, vm.Value, $"{failed.Text}, and does not fail back: actorha vm move {vm} {home}");
             else if (host != v.Self) continue;
@@ -81,7 +81,7 @@ internal static class FailbackRules
     {
         var (state, pause) = (s.Vm(vm), s.Config.Vms[vm].FailbackAfter);
         if (state.Failbacks is not { } tried) return null;
-        if (tried.Count >= MostAttempts) return "has used up its attempts";
+        if (tried.Count >= MaxAttempts) return "has used up its attempts";
         // A migration may take longer to fail than the pause lasts.
         var since = v.SinceLearned(Math.Max(tried.Index, state.FailedMove?.Index ?? 0));
         return since < pause * tried.Count ? $"is tried again {Spans.Of(pause * tried.Count)} after its last attempt" : null;
@@ -106,7 +106,7 @@ internal static class FailbackRules
             if (h is { IsClosed: true, Counts: true }) return $"{host} has a fence pending";
         foreach (var (other, state) in s.Derived.Vms)
             if (s.IsMoving(other) || state.GroupMoveFrom is not null) return $"{other} is being moved";
-        if (!s.Derived.AnyHomeless) return null;
+        if (!s.Derived.AnyNeedsHost) return null;
         return Placer.Place(s, Eligibility.UsableHosts(s, v)).FirstOrDefault(p => p.Host is not null) is { } next
             ? $"{next.Vm} starts first"
             : null;
@@ -131,7 +131,7 @@ internal static class FailbackRules
     private static string GivenUp(VmName vm, VmState state, MemberName home)
     {
         var last = state.FailedMove is { } failed ? $" (last failure: {failed.Reason})" : "";
-        return $"{vm} stays on {state.Owner!.Host} after {MostAttempts} attempts to fail back to {home}{last}: "
+        return $"{vm} stays on {state.Owner!.Host} after {MaxAttempts} attempts to fail back to {home}{last}: "
             + $"actorha vm move {vm} {home}";
     }
 }

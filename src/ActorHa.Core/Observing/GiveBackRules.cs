@@ -6,7 +6,7 @@ namespace ActorHa.Core;
 public static class GiveBackRules
 {
     /// <summary>Keeps an entry well below the journal's limit.</summary>
-    private const int MostPerEntry = 100;
+    private const int MaxPerEntry = 100;
 
     /// <summary>The host that has a managed VM's definition: where it runs, last ran or was found, or else the first allowed one.</summary>
     public static MemberName? HomeOf(ClusterState s, VmName vm)
@@ -32,7 +32,7 @@ public static class GiveBackRules
             if (told.Origin is not { } origin || !s.Config.Vms.ContainsKey(vm)) continue;
             if (s.Vm(vm).Origin is { } known && (known.Autostart || !origin.Autostart)) continue;
             var news = new VmOriginFound(vm, origin);
-            if (s.AllRead(news) && (found ??= []).Count < MostPerEntry) found.Add(news);
+            if (s.AllRead(news) && (found ??= []).Count < MaxPerEntry) found.Add(news);
         }
         if (found is null) return null;
         var names = found.Select(e => e.Origin.Autostart ? $"{e.Vm} (with autostart)" : $"{e.Vm}");

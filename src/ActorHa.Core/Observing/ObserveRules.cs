@@ -121,7 +121,8 @@ internal static class ObserveRules
 /// <param name="Waits">What is not given back yet, and why; empty when all is.</param>
 /// <param name="HadAutostart">See <see cref="HostGaveBack"/>.</param>
 /// <param name="AutostartSet">See <see cref="HostGaveBack"/>.</param>
-public sealed record GiveBackSaid(long Observation, string Waits, ImmutableArray<VmName> HadAutostart, ImmutableArray<VmName> AutostartSet)
+public sealed record GiveBackReported(
+    long Observation, string Waits, ImmutableArray<VmName> HadAutostart, ImmutableArray<VmName> AutostartSet)
     : QuorumMessage
 {
     /// <summary>The configuration that was in force when the host began.</summary>

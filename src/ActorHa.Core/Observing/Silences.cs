@@ -28,7 +28,7 @@ public sealed record Silences(ImmutableSortedDictionary<MemberName, Silence> Ope
     {
         var before = v.Peer(host);
         // Its etcd member may respond again before its agent says that it has booted: only a heartbeat of the same boot ends a silence.
-        if (before.IsHeard || before.HeardAt is not { } began || before.Life != now.Life)
+        if (before.IsHeard || before.HeardAt is not { } began || before.Boot != now.Boot)
             return Open.ContainsKey(host) ? this with { Open = Open.Remove(host) } : this;
         var open = Open.GetValueOrDefault(host) ?? new(host, began, TimeSpan.Zero, TimeSpan.Zero, false);
         if (now.LivedAt - before.LivedAt is { } gap && gap > open.Unanswered) open = open with { Unanswered = gap };

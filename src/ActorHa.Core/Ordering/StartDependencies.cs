@@ -30,7 +30,7 @@ public static class StartDependencies
     /// <summary>Whether every host that could run the VM is proven off.</summary>
     private static bool WaitsForDeadHost(ClusterState s, VmName vm)
     {
-        if (s.IsOwned(vm) || ReplicaHosts.IsReportDue(s, vm)) return false;
+        if (s.IsOwned(vm) || ZfsReplicaHosts.IsReportDue(s, vm)) return false;
         var hosts = HostCapacity.Allowed(s, vm).Select(s.Host).ToList();
         return hosts.Count > 0 && hosts.TrueForAll(host => host.Joined != Incarnation.None && !host.IsLiving);
     }

@@ -23,7 +23,7 @@ public static class Foresight
         return plan.Placed
             .Where(p => p.Host is null && s.Owns(host, p.Vm) && s.MayMove(p.Vm))
             // The status of its replication says that.
-            .Where(p => s.Vm(p.Vm).Replication is not { } r || ReplicaHosts.ForFailover(s, s.Config.Vms[p.Vm], r).Any())
+            .Where(p => s.Vm(p.Vm).Replication is not { } r || ZfsReplicaHosts.ForFailover(s, s.Config.Vms[p.Vm], r).Any())
             // A VM for which others make room does not wait for long.
             .Where(p => !plan.Displaced.ContainsValue(p.Vm));
     }

@@ -7,7 +7,7 @@ internal static class PlacementMessages
     {
         var (vm, state) = (s.Config.Vms[name], s.Vm(name));
         if (WhyNoCopy(s, name) is { } copies) return copies;
-        if (state.Replication is { } r && vm.Failover) return ReplicaHosts.WhyWait(s, name, r);
+        if (state.Replication is { } r && vm.Failover) return ZfsReplicaHosts.WhyWait(s, name, r);
         if (state.Pin is { } pin) return $"waits for its host {pin.Host}, which alone has one of its disks";
         if (vm.Failover) return "waits for a host that may run it";
         if (allowed.Count > 0) return $"waits for its host {allowed[0]}: not marked for failover";
@@ -21,7 +21,7 @@ internal static class PlacementMessages
         var reason = hosts.Select(host => NewestData.OfCopies(s, vm, host)).FirstOrDefault(data => !data.IsYes).Reason;
         if (reason is null) return null;
         var what = NewestData.OnlyHost(s, vm) is { } only ? $"{only}, which alone is known to have its newest data" : "its newest data";
-        return $"waits for {what}: {reason} ({Replicas.WayOut(vm, "HOST")})";
+        return $"waits for {what}: {reason} ({DrbdCopies.WayOut(vm, "HOST")})";
     }
 
     public static string WhyNoRoom(

@@ -21,7 +21,7 @@ public static class Placer
         s.Derived.Plan(usable).Displaced;
 
     /// <summary>Whether a VM is to be placed: wanted, and nowhere.</summary>
-    internal static bool IsHomeless(ClusterState s, VmName vm) =>
+    internal static bool NeedsHost(ClusterState s, VmName vm) =>
         s.Vm(vm).Wanted
         && !s.HasStray(vm)
         && !s.IsOwned(vm);
@@ -39,7 +39,7 @@ public static class Placer
         if (!s.MayMove(vm)) return mayHaveProcess && !HostCapacity.Allowed(s, vm).Contains(host);
         return mayHaveProcess
             || s.Owns(host, vm)
-            || ReplicaHosts.WaitsFor(s, vm, host);
+            || ZfsReplicaHosts.WaitsFor(s, vm, host);
     }
 
     private static bool MayHaveUnownedProcess(ClusterState s, VmName vm, MemberName host)

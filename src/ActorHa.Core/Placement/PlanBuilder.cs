@@ -34,7 +34,7 @@ internal sealed class PlanBuilder(ClusterState s, IReadOnlySet<MemberName> usabl
         foreach (var (vm, _) in s.Config.Vms.OrderByDescending(each => each.Value.Priority).ThenBy(each => each.Key))
         {
             _affinity.Begin(vm);
-            if (Placer.IsHomeless(s, vm))
+            if (Placer.NeedsHost(s, vm))
             {
                 _placed.Add(Place(vm));
                 continue;
@@ -91,7 +91,7 @@ internal sealed class PlanBuilder(ClusterState s, IReadOnlySet<MemberName> usabl
         var state = s.Vm(vm);
         var allowed = HostCapacity.Allowed(s, vm).Where(s.Config.Hosts.ContainsKey);
         var byLoad = Spreading.Rank(s, s.Config.Vms[vm], allowed, host => _free[host]);
-        var byData = ReplicaHosts.Rank(s, state.Replication, byLoad);
+        var byData = ZfsReplicaHosts.Rank(s, state.Replication, byLoad);
         var hosts = _affinity.Rank(vm, byData, usable.Contains, host => _free[host]).ToList();
 
         var rule = hosts.Where(usable.Contains).Select(host => _affinity.WhyNot(vm, host)).FirstOrDefault(why => why is not null);

@@ -12,7 +12,7 @@ internal static class Takeover
         var usable = Eligibility.UsableHosts(s, v);
         // The VMs of a lost host are placed together, or the first whose search ends would go before those that matter more.
         if (Placer.Place(s, usable).Any(placed => Searches.IsBriefAfterLoss(s, v, placed.Vm))) return Taking.Nothing;
-        if (Placer.Place(s, usable).Any(placed => ReplicaHosts.AreReporting(s, v, placed.Vm))) return Taking.Nothing;
+        if (Placer.Place(s, usable).Any(placed => ZfsReplicaHosts.AreReporting(s, v, placed.Vm))) return Taking.Nothing;
         var isArmed = HostEligibility.WhyUnarmed(s, v) is null;
         var (events, words) = (new List<Event>(), new List<string>());
         var epoch = s.LastEpoch;
@@ -72,7 +72,7 @@ internal static class Takeover
     }
 
     public static bool MayTake(ClusterState s, View v) =>
-        s.Derived.AnyHomeless && Eligibility.OfHost(Purpose.Failover, s, v, v.Self) is null;
+        s.Derived.AnyNeedsHost && Eligibility.OfHost(Purpose.Failover, s, v, v.Self) is null;
 
     /// <summary>Whether placement gives the VM to this host, and now.</summary>
     private static bool IsOurs(ClusterState s, View v, Placed placed)

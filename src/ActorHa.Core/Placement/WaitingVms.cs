@@ -7,7 +7,7 @@ internal static class WaitingVms
     public static Decision? Warn(ClusterState s, View v, Refusals no)
     {
         foreach (var blocked in s.Derived.BlockedStarts) no.Add(blocked);
-        if (!s.Derived.AnyHomeless) return null;
+        if (!s.Derived.AnyNeedsHost) return null;
 
         var usable = Eligibility.UsableHosts(s, v);
         foreach (var placed in Placer.Place(s, usable))

@@ -104,7 +104,7 @@ internal sealed class AppliedJournal(
     }
 
     /// <summary>Skips to a snapshot that the journal has confirmed.</summary>
-    public void Restore(StateCopied snapshot, bool isUnconfirmed)
+    public void Restore(SnapshotOffered snapshot, bool isUnconfirmed)
     {
         NeedsSignature = isUnconfirmed && View.Keys?.AreRequired == true;
         var before = State;

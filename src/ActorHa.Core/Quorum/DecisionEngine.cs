@@ -127,19 +127,19 @@ public sealed class DecisionEngine
     }
 
     private bool IsOnlyNewerSignOfLife(QuorumMessage message) =>
-        message is PeerSaid report && report.View.IsButLater(View.Peer(report.Peer));
+        message is PeerVerdictReported report && report.View.DiffersOnlyInTimes(View.Peer(report.Peer));
 
     private void Dispatch(QuorumMessage message)
     {
         switch (message)
         {
-            case PeerSaid report: OnPeerVerdict(report); break;
-            case WatchdogSaid report: _watchdog.OnReport(report.Report); break;
+            case PeerVerdictReported report: OnPeerVerdict(report); break;
+            case WatchdogReported report: _watchdog.OnReport(report.Report); break;
             case CommandReceived command: _commands.Add(command); break;
             case GenerationHeard heard: OnGenerationHeard(heard.Generation); break;
-            case PulseSettled probe: _prober.OnSettled(probe); break;
+            case QuorumProbeSettled probe: _prober.OnSettled(probe); break;
             case JournalWoken: _reader.RequestRead(); break;
-            case StateCopied snapshot: _reader.OnSnapshot(snapshot, isAppending: !_appender.IsIdle); break;
+            case SnapshotOffered snapshot: _reader.OnSnapshot(snapshot, isAppending: !_appender.IsIdle); break;
             case CheckpointRead checkpoint: _reader.OnCheckpointRead(checkpoint); break;
             case TailFailed: _reader.OnTailFailed(); break;
             case TailRead tail: _reader.OnTailRead(tail, afterApplying: _appender.SettleUnknown); break;
@@ -148,14 +148,14 @@ public sealed class DecisionEngine
         }
     }
 
-    private void OnPeerVerdict(PeerSaid report)
+    private void OnPeerVerdict(PeerVerdictReported report)
     {
         // A failure detector that has not learned of the newest join yet reports on the previous boot.
-        var isOfPreviousBoot = report.View.Life is { } boot && boot != BootKeys.Of(_journal.State.Host(report.Peer).Boot);
+        var isOfPreviousBoot = report.View.Boot is { } boot && boot != BootKeys.Of(_journal.State.Host(report.Peer).Boot);
         if (isOfPreviousBoot) return;
 
         _peers.Update(report.Peer, report.View, _journal.State);
-        if (report.View.IsHeard) _prober.NoteGeneration(JournalHead.LineOf(report.View.JournalPosition), _context.Now);
+        if (report.View.IsHeard) _prober.NoteGeneration(JournalHead.GenerationOf(report.View.JournalPosition), _context.Now);
     }
 
     /// <summary>
@@ -164,7 +164,7 @@ public sealed class DecisionEngine
     /// </summary>
     private void OnGenerationHeard(long generation)
     {
-        if (!Generations.WasRecoveredSince(JournalHead.LineOf(Newest), generation)) return;
+        if (!Generations.WasRecoveredSince(JournalHead.GenerationOf(Newest), generation)) return;
         _journal.RememberGeneration(generation);
         if (!_reader.IsLoaded) return;
 

@@ -9,16 +9,16 @@ namespace ActorHa.Core;
 internal static class InputSanitizer
 {
     /// <summary>The maximum length of an entry's explanation, which may name many VMs.</summary>
-    public const int MostSentence = 10_000;
+    public const int MaxSentence = 10_000;
 
     /// <summary>The maximum number of lines of evidence in an entry.</summary>
-    private const int MostEvidence = 64;
+    private const int MaxEvidence = 64;
 
     /// <summary>Evidence as an entry keeps it.</summary>
     public static ImmutableArray<string> Plain(ImmutableArray<string> evidence)
     {
-        if (evidence.Length <= MostEvidence && evidence.All(e => !IsOther(e, out _))) return evidence;
-        return [.. evidence.Take(MostEvidence).Select(e => PlainText.Short(e))];
+        if (evidence.Length <= MaxEvidence && evidence.All(e => !IsOther(e, out _))) return evidence;
+        return [.. evidence.Take(MaxEvidence).Select(e => PlainText.Short(e))];
     }
 
     /// <summary>The message with all its texts sanitised.</summary>
@@ -30,14 +30,15 @@ internal static class InputSanitizer
         GuestsListed m when m.Guests.Any(
             guest => IsOther(guest.Id, out _) || IsOther(guest.Name, out _) || IsOther(guest.Identity, out _)) =>
             m with { Guests = [.. m.Guests.Select(Plain)] },
-        LacksSaid m => new LacksSaid(m.Missing.ToImmutableSortedDictionary(l => l.Key, l => PlainText.Short(l.Value))),
-        GiveBackSaid m when IsOther(m.Waits, out var text) => m with { Waits = text },
-        WellSaid m when IsOther(m.Detail, out var text) => m with { Detail = text },
-        WatchdogSaid m when IsOther(m.Report.Detail, out var text) => m with { Report = m.Report with { Detail = text } },
-        PulseSettled m when IsOther(m.Detail, out var text) => m with { Detail = text },
-        PeerSaid m when IsOther(m.View.Evidence, out var text) => m with { View = m.View with { Evidence = text } },
-        ProtectionSaid m when IsOther(m.Protection.Detail, out var text) => m with { Protection = m.Protection with { Detail = text } },
-        FencerSaid m => Plain(m),
+        MissingResourcesReported m =>
+            new MissingResourcesReported(m.Missing.ToImmutableSortedDictionary(l => l.Key, l => PlainText.Short(l.Value))),
+        GiveBackReported m when IsOther(m.Waits, out var text) => m with { Waits = text },
+        HostHealthReported m when IsOther(m.Detail, out var text) => m with { Detail = text },
+        WatchdogReported m when IsOther(m.Report.Detail, out var text) => m with { Report = m.Report with { Detail = text } },
+        QuorumProbeSettled m when IsOther(m.Detail, out var text) => m with { Detail = text },
+        PeerVerdictReported m when IsOther(m.View.Evidence, out var text) => m with { View = m.View with { Evidence = text } },
+        ProtectionReported m when IsOther(m.Protection.Detail, out var text) => m with { Protection = m.Protection with { Detail = text } },
+        FenceProgressReported m => Plain(m),
         CommandReceived { Command: RequestStart c } m =>
             m with { Command = c with { Task = Plain(c.Task)!, Operator = PlainText.Short(c.Operator) } },
         CommandReceived m when IsOther(m.Command.Operator, out var text) => m with { Command = m.Command with { Operator = text } },
@@ -69,7 +70,7 @@ internal static class InputSanitizer
     private static HostGuest Plain(HostGuest guest) =>
         guest with { Id = PlainText.Short(guest.Id), Name = PlainText.Short(guest.Name), Identity = PlainText.Short(guest.Identity) };
 
-    private static FencerSaid Plain(FencerSaid m)
+    private static FenceProgressReported Plain(FenceProgressReported m)
     {
         var report = m.Report;
         if (IsOther(report.Detail, out var text)) report = report with { Detail = text };

@@ -53,7 +53,7 @@ internal sealed class JournalAppender(
             throw new InvariantException($"rule \"{decision.Rule}\" would break an invariant: {breach} ({decision.Because})");
 
         var (entry, bytes) = Signatures.Sign(before, unsigned, View.Keys);
-        if (bytes.Length > JournalCodec.MostBytes)
+        if (bytes.Length > JournalCodec.MaxBytes)
         {
             RefuseTooLarge(decision, command, bytes.Length);
             return;
@@ -131,7 +131,7 @@ internal sealed class JournalAppender(
     private JournalEntry MakeEntry(Decision decision, ClusterState after)
     {
         var isRestore = decision.Events.Any(e => e is JournalRestored);
-        var because = PlainText.Short(decision.Because, InputSanitizer.MostSentence);
+        var because = PlainText.Short(decision.Because, InputSanitizer.MaxSentence);
         _entryCount++;
         return new JournalEntry(
             isRestore ? NextGeneration() : journal.Head.Lineage,
@@ -151,12 +151,12 @@ internal sealed class JournalAppender(
     private long NextGeneration()
     {
         var positions = View.Peers.Values.Select(peer => peer.JournalPosition).Append(journal.Newest);
-        return JournalHead.LineOf(positions.Max()) + 1;
+        return JournalHead.GenerationOf(positions.Max()) + 1;
     }
 
     private void RefuseTooLarge(Decision decision, CommandReceived? command, int bytes)
     {
-        var large = $"an entry of {bytes} bytes: the journal's limit is {JournalCodec.MostBytes}";
+        var large = $"an entry of {bytes} bytes: the journal's limit is {JournalCodec.MaxBytes}";
         if (command is null) context.Refuse($"rule \"{decision.Rule}\" makes {large}", AlarmKind.EntryTooLarge);
         else commands.Refuse(command, $"this makes {large}");
     }
@@ -164,7 +164,7 @@ internal sealed class JournalAppender(
     private void OnCommitted(PendingAppend pending)
     {
         _pending = null;
-        majority.Took(pending.Sent);
+        majority.NoteAccepted(pending.Sent);
 
         // Entries of two generations may have the same index. An entry of a lost generation is no permission in this one.
         var index = pending.Entry.Index;

@@ -2,8 +2,7 @@ namespace ActorHa.Core;
 
 /// <summary>
 /// Reads the journal from the store, passes its entries to the <see cref="AppliedJournal"/>, and checks that the stored journal extends
-/// what
-/// this member has seen. At most one read is in flight.
+/// what this member has seen. At most one read is in flight.
 /// </summary>
 internal sealed class JournalReader(DecisionContext context, AppliedJournal journal)
 {
@@ -91,10 +90,10 @@ internal sealed class JournalReader(DecisionContext context, AppliedJournal jour
     }
 
     /// <summary>The history database offers a snapshot, with which a starting agent can skip most of the replay.</summary>
-    public void OnSnapshot(StateCopied snapshot, bool isAppending)
+    public void OnSnapshot(SnapshotOffered snapshot, bool isAppending)
     {
         var isTooLate = IsLoaded || !journal.IsTrusted || isAppending;
-        if (isTooLate) context.Emit(new CopyJudged(false, "the journal was read before the snapshot arrived"));
+        if (isTooLate) context.Emit(new SnapshotJudged(false, "the journal was read before the snapshot arrived"));
         else if (_snapshots.TryOffer(snapshot)) RequestRead();
     }
 

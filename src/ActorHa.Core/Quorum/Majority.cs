@@ -36,10 +36,10 @@ internal sealed class Majority
         _taken + timers.QuorumTimeout is { } lapsed && lapsed > noticed ? lapsed : noticed;
 
     /// <summary>A write was accepted, and no unread entry precedes it.</summary>
-    public void Took(Instant sent) => (_taken, _current) = (Later(_taken, sent), Later(_current, sent));
+    public void NoteAccepted(Instant sent) => (_taken, _current) = (Later(_taken, sent), Later(_current, sent));
 
     /// <summary>A write was accepted after an entry that has not been read yet.</summary>
-    public void TookAhead(Instant sent, JournalHead head) => (_taken, _ahead) = (Later(_taken, sent), (sent, head));
+    public void NoteAcceptedAhead(Instant sent, JournalHead head) => (_taken, _ahead) = (Later(_taken, sent), (sent, head));
 
     /// <summary>The journal has been read up to this head.</summary>
     public void HasRead(JournalHead head)
@@ -52,7 +52,7 @@ internal sealed class Majority
     /// A newer generation has begun. Earlier writes, and the orders that depend on them, no longer count, even before it can be read (rule
     /// 18). Each generation is noted only once: a peer keeps reporting it even if it is lost in turn, and later writes must count.
     /// </summary>
-    public void ToldOf(long line, Instant at)
+    public void NoteGeneration(long line, Instant at)
     {
         if (!(line <= _laterLine?.Line)) _laterLine = (line, at);
     }

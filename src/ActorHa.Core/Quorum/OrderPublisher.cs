@@ -20,14 +20,14 @@ internal sealed class OrderPublisher(DecisionContext context, AppliedJournal jou
         if (!journal.IsTrusted) DropPermissions();
 
         var inputs = new Inputs(journal.State, context.View.OwnEntries, context.View.Quorate);
-        var dependsOnTime = Orders.GoByTheClock(journal.State, context.View);
+        var dependsOnTime = Orders.DependOnTime(journal.State, context.View);
         if (inputs.IsSameAs(_inputs) && !dependsOnTime) return;
         _inputs = dependsOnTime ? NoInputs : inputs;
 
         var orders = Orders.Of(journal.State, context.View);
         if (IsPublished(orders)) return;
         _published = orders;
-        context.Emit(new Obey(orders));
+        context.Emit(new OrdersChanged(orders));
     }
 
     /// <summary>An unreadable entry may have revoked any permission. A boot that is recorded as ended still kills its VMs.</summary>

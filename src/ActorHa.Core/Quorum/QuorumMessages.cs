@@ -6,7 +6,7 @@ namespace ActorHa.Core;
 public abstract record QuorumMessage;
 
 /// <summary>Time has passed.</summary>
-public sealed record MindTick : QuorumMessage;
+public sealed record DecisionTick : QuorumMessage;
 
 /// <summary>A hint that the journal may have grown.</summary>
 public sealed record JournalWoken : QuorumMessage;
@@ -21,7 +21,7 @@ public sealed record TailFailed(string Why) : QuorumMessage;
 /// A snapshot from the history database: the state after that entry. It is only a hint where to begin reading, until the journal has
 /// confirmed the entry.
 /// </summary>
-public sealed record StateCopied(JournalHead Head, ClusterState State) : QuorumMessage
+public sealed record SnapshotOffered(JournalHead Head, ClusterState State) : QuorumMessage
 {
     /// <summary>It comes from the journal's store instead, in place of entries that were deleted.</summary>
     internal bool IsCheckpoint { get; init; }
@@ -55,7 +55,7 @@ public enum AppendFate
 /// <param name="Accepted">A majority accepted it.</param>
 /// <param name="Detail">Text for the operator.</param>
 /// <param name="Head">The journal's head as the probe's transaction saw it; null when that is not known.</param>
-public sealed record PulseSettled(Instant Sent, bool Accepted, string Detail, JournalHead? Head = null) : QuorumMessage
+public sealed record QuorumProbeSettled(Instant Sent, bool Accepted, string Detail, JournalHead? Head = null) : QuorumMessage
 {
     /// <summary>The value of each member's probe key, as that transaction saw it. It changes with each probe.</summary>
     public IReadOnlyDictionary<MemberName, string> Pulses { get; init; } = ImmutableDictionary<MemberName, string>.Empty;
@@ -68,16 +68,16 @@ public sealed record PulseSettled(Instant Sent, bool Accepted, string Detail, Jo
 }
 
 /// <summary>A report on this host's watchdog device.</summary>
-public sealed record WatchdogSaid(WatchdogReport Report) : QuorumMessage;
+public sealed record WatchdogReported(WatchdogReport Report) : QuorumMessage;
 
 /// <summary>A failure detector's verdict.</summary>
-public sealed record PeerSaid(MemberName Peer, PeerView View) : QuorumMessage;
+public sealed record PeerVerdictReported(MemberName Peer, PeerView View) : QuorumMessage;
 
 /// <summary>A fencer's report.</summary>
-public sealed record FencerSaid(MemberName Host, FencerReport Report) : QuorumMessage;
+public sealed record FenceProgressReported(MemberName Host, FencerReport Report) : QuorumMessage;
 
 /// <summary>The result of a fencer's periodic check.</summary>
-public sealed record ProtectionSaid(MemberName Host, Protection Protection) : QuorumMessage;
+public sealed record ProtectionReported(MemberName Host, Protection Protection) : QuorumMessage;
 
 /// <summary>A VM supervisor's observation.</summary>
 public sealed record VmStatusReported(VmName Vm, VmObservation Seen) : QuorumMessage;
@@ -86,13 +86,13 @@ public sealed record VmStatusReported(VmName Vm, VmObservation Seen) : QuorumMes
 public sealed record VmsDescribed(ImmutableArray<VmDescription> Vms) : QuorumMessage;
 
 /// <summary>What each VM that failed here lacks on this host; empty = nothing that can be seen.</summary>
-public sealed record LacksSaid(ImmutableSortedDictionary<VmName, string> Missing) : QuorumMessage;
+public sealed record MissingResourcesReported(ImmutableSortedDictionary<VmName, string> Missing) : QuorumMessage;
 
 /// <summary>What this host lacks for each VM that it might have to take over; empty = nothing that can be seen.</summary>
 public sealed record FailoverLacksReported(ImmutableSortedDictionary<VmName, string> Missing) : QuorumMessage;
 
 /// <summary>Whether this host's hypervisor and storage are healthy.</summary>
-public sealed record WellSaid(bool Well, string Detail) : QuorumMessage;
+public sealed record HostHealthReported(bool Well, string Detail) : QuorumMessage;
 
 /// <summary>An operator's command; the answer repeats the ticket.</summary>
 public sealed record CommandReceived(long Ticket, Command Command) : QuorumMessage;
@@ -110,10 +110,11 @@ public sealed record ReadTail(long After) : QuorumEffect;
 /// Append an entry. First take the timestamps of the named hosts' fence devices: a power-off command's timestamp must be older than the
 /// commit from which the others count <c>set-lifetime</c>.
 /// </summary>
-public sealed record SendAppend(JournalHead Expected, JournalHead Next, ReadOnlyMemory<byte> Bytes, ImmutableArray<MemberName> Stamps) : QuorumEffect;
+public sealed record SendAppend(
+    JournalHead Expected, JournalHead Next, ReadOnlyMemory<byte> Bytes, ImmutableArray<MemberName> Stamps) : QuorumEffect;
 
-/// <summary>Send a quorum probe, which writes the member's own key; answer with <see cref="PulseSettled"/>.</summary>
-public sealed record SendPulse(Instant Sent) : QuorumEffect
+/// <summary>Send a quorum probe, which writes the member's own key; answer with <see cref="QuorumProbeSettled"/>.</summary>
+public sealed record SendQuorumProbe(Instant Sent) : QuorumEffect
 {
     /// <summary>Under which name, see <see cref="Namesakes"/>.</summary>
     public required MemberName As { get; init; }
@@ -128,7 +129,7 @@ public sealed record HoldWatchdog(WatchdogOrder Order) : QuorumEffect;
 public sealed record StartAgentAnew(string Why) : QuorumEffect;
 
 /// <summary>Orders have changed.</summary>
-public sealed record Obey(Orders Orders) : QuorumEffect;
+public sealed record OrdersChanged(Orders Orders) : QuorumEffect;
 
 /// <summary>The state has changed: peers' boots, timers, the number of the configuration.</summary>
 public sealed record StateChanged(ClusterState State, JournalHead Head) : QuorumEffect;
@@ -141,7 +142,7 @@ public sealed record EntryLearned(JournalEntry Entry, bool Own) : QuorumEffect
 }
 
 /// <summary>For the log: whether the snapshot is used, and why.</summary>
-public sealed record CopyJudged(bool Believed, string Because) : QuorumEffect;
+public sealed record SnapshotJudged(bool Believed, string Because) : QuorumEffect;
 
 /// <summary>The current refusals have changed.</summary>
 public sealed record RefusalsChanged(ImmutableArray<Refusal> Refusals) : QuorumEffect;

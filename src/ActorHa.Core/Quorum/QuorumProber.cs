@@ -16,7 +16,7 @@ internal sealed class QuorumProber(
     private bool _isInFlight;
     private Instant _lastSent;
     private Instant _nextDue = context.View.Started;
-    private PulseSettled? _lastAccepted;
+    private QuorumProbeSettled? _lastAccepted;
 
     private bool IsMigrating => MigrationOrders.NeedsFastProbes(journal.State, context.View.Self);
 
@@ -26,10 +26,10 @@ internal sealed class QuorumProber(
         _isInFlight = true;
         _lastSent = context.Now;
         _nextDue = context.Now + journal.Timers.Pulse;
-        context.Emit(new SendPulse(context.Now) { As = ProbeKey() });
+        context.Emit(new SendQuorumProbe(context.Now) { As = ProbeKey() });
     }
 
-    public void OnSettled(PulseSettled probe)
+    public void OnSettled(QuorumProbeSettled probe)
     {
         _isInFlight = false;
         var refusal = probe.Accepted ? "" : probe.Detail;
@@ -45,7 +45,7 @@ internal sealed class QuorumProber(
     /// <summary>Notes that this generation of the journal exists. Writes from before a newer generation no longer give a quorum.</summary>
     public void NoteGeneration(long generation, Instant at)
     {
-        if (reader.IsLoaded && generation > journal.Head.Lineage) majority.ToldOf(generation, at);
+        if (reader.IsLoaded && generation > journal.Head.Lineage) majority.NoteGeneration(generation, at);
     }
 
     private bool IsDue()
@@ -61,21 +61,21 @@ internal sealed class QuorumProber(
         return yields ? Namesakes.Of(context.View.Self) : context.View.Self;
     }
 
-    private void NoteMajority(PulseSettled probe)
+    private void NoteMajority(QuorumProbeSettled probe)
     {
         if (probe.Head is not { } head || head.Position <= journal.Head.Position)
         {
-            majority.Took(probe.Sent);
+            majority.NoteAccepted(probe.Sent);
             return;
         }
 
-        majority.TookAhead(probe.Sent, head);
+        majority.NoteAcceptedAhead(probe.Sent, head);
         NoteGeneration(head.Lineage, probe.Sent);
         reader.RequestRead();
     }
 
     /// <summary>A namesake's key counts only when its value changes, because that agent may be long gone.</summary>
-    private void NoteNamesakes(PulseSettled probe)
+    private void NoteNamesakes(QuorumProbeSettled probe)
     {
         foreach (var (key, value) in probe.Pulses)
         {
@@ -87,7 +87,7 @@ internal sealed class QuorumProber(
     }
 
     /// <summary>A member whose key has changed between two of our probes had a quorum after the first of them was sent.</summary>
-    private void NoteWriters(PulseSettled probe)
+    private void NoteWriters(QuorumProbeSettled probe)
     {
         var previous = _lastAccepted;
         _lastAccepted = probe;

@@ -7,7 +7,7 @@ namespace ActorHa.Core;
 internal sealed class SnapshotRestorer(DecisionContext context, AppliedJournal journal)
 {
     /// <summary>The snapshot that waits for its check against the journal.</summary>
-    private StateCopied? _offered;
+    private SnapshotOffered? _offered;
 
     /// <summary>The index after which the current read was requested.</summary>
     private long _readAfter;
@@ -16,12 +16,13 @@ internal sealed class SnapshotRestorer(DecisionContext context, AppliedJournal j
     public bool IsBeingChecked => _readAfter == _offered?.Head.Index - 1;
 
     /// <summary>Keeps a snapshot for the next read; false if it is refused.</summary>
-    public bool TryOffer(StateCopied snapshot)
+    public bool TryOffer(SnapshotOffered snapshot)
     {
         // The newest entry that this member has seen must be checked against the journal, and a later snapshot would skip it.
         if (journal.HighestSeen is { } seen && snapshot.Head.Position > seen.Position)
         {
-            context.Emit(new CopyJudged(false, $"it is at {NameOf(snapshot)}, but this member has seen {JournalHead.Name(seen.Position)}"));
+            context.Emit(
+                new SnapshotJudged(false, $"it is at {NameOf(snapshot)}, but this member has seen {JournalHead.Name(seen.Position)}"));
             return false;
         }
 
@@ -33,7 +34,7 @@ internal sealed class SnapshotRestorer(DecisionContext context, AppliedJournal j
     {
         try
         {
-            _offered = new StateCopied(head, JournalCodec.DecodeState(state)) { IsCheckpoint = true };
+            _offered = new SnapshotOffered(head, JournalCodec.DecodeState(state)) { IsCheckpoint = true };
         }
         catch (UnknownEntryException)
         {
@@ -57,7 +58,7 @@ internal sealed class SnapshotRestorer(DecisionContext context, AppliedJournal j
         _offered = null;
         var why = WhyNot(snapshot, tail, out var isSigned);
         if (!snapshot.IsCheckpoint)
-            context.Emit(new CopyJudged(why is null, why ?? $"the journal holds {NameOf(snapshot)}, and it leads to this state"));
+            context.Emit(new SnapshotJudged(why is null, why ?? $"the journal holds {NameOf(snapshot)}, and it leads to this state"));
         if (why is not null) return false;
 
         // A checkpoint from before a rotation has no signature that this member trusts. It stays hidden until a later entry has one.
@@ -65,9 +66,9 @@ internal sealed class SnapshotRestorer(DecisionContext context, AppliedJournal j
         return true;
     }
 
-    private static string NameOf(StateCopied snapshot) => $"entry {JournalHead.Name(snapshot.Head.Position)}";
+    private static string NameOf(SnapshotOffered snapshot) => $"entry {JournalHead.Name(snapshot.Head.Position)}";
 
-    private string? WhyNot(StateCopied snapshot, TailRead tail, out bool isSigned)
+    private string? WhyNot(SnapshotOffered snapshot, TailRead tail, out bool isSigned)
     {
         isSigned = false;
         var name = NameOf(snapshot);

@@ -8,7 +8,7 @@ internal sealed class WatchdogOrderPublisher(DecisionContext context)
     private WatchdogFeed _feed = WatchdogFeed.Empty;
     private WatchdogOrder _published = WatchdogOrder.Nothing;
 
-    public void OnProbeAccepted(PulseSettled probe, JournalHead readUpTo) => _feed = _feed.Pulsed(probe.Sent, probe.Head, readUpTo);
+    public void OnProbeAccepted(QuorumProbeSettled probe, JournalHead readUpTo) => _feed = _feed.Pulsed(probe.Sent, probe.Head, readUpTo);
 
     public void OnAppendCommitted(Instant firstSent) => _feed = _feed.Appended(firstSent);
 

@@ -4,13 +4,13 @@ namespace ActorHa.Core;
 internal static class ReplicaReports
 {
     /// <summary>Keeps an entry well below the journal's limit.</summary>
-    private const int MostPerEntry = 20;
+    private const int MaxPerEntry = 20;
 
     /// <summary>A host records what has changed.</summary>
     public static Decision? Follow(ClusterState s, View v, Refusals no)
     {
         if (s.Derived.FollowedReplicas.Length == 0 || !s.IsPresentBoot(v) || !s.Host(v.Self).IsLiving) return null;
-        var news = s.Derived.FollowedReplicas.Select(vm => News(s, v, vm)).OfType<Decision>().Take(MostPerEntry).ToList();
+        var news = s.Derived.FollowedReplicas.Select(vm => News(s, v, vm)).OfType<Decision>().Take(MaxPerEntry).ToList();
         if (news.Count == 0) return null;
         return Decision.Record("replica", string.Join("; ", news.Select(one => one.Because)), news.SelectMany(one => one.Events));
     }
@@ -90,7 +90,7 @@ internal static class ReplicaReports
             return (ReplicaUse.Move, "its shared disks would be newer than its replicated ones (mixed-disks = yes accepts that)");
         if (ReplicaSources.IsAhead(snapshot, end?.At ?? v.Wall))
             return (ReplicaUse.Move, $"the clock of {r.Source} is ahead of that of {self}");
-        return snapshot.TakenAt >= ReplicaHosts.Oldest(config, end?.At ?? v.Wall)
+        return snapshot.TakenAt >= ZfsReplicaHosts.Oldest(config, end?.At ?? v.Wall)
             ? (ReplicaUse.Failover, null)
             : (ReplicaUse.Move, $"the replica on {self} is older than max-data-loss");
     }

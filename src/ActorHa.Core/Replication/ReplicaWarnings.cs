@@ -30,7 +30,7 @@ internal static class ReplicaWarnings
             if (copy.Outdated is null) continue;
             yield return s.Vm(vm).Home == host
                 ? $"its configuration is on {host}, whose copy is outdated: do not migrate it, but move that file back to {r.Source}, "
-                    + $"or {Replicas.WayOut(vm, host.Value)}"
+                    + $"or {DrbdCopies.WayOut(vm, host.Value)}"
                 : $"the unsent writes on {host} are not kept yet: do not migrate it to {host}, and do not enable or delete its job";
         }
     }
@@ -40,10 +40,10 @@ internal static class ReplicaWarnings
     {
         if (s.PhaseOf(vm) != VmPhase.Active || !s.Config.Vms[vm].Failover) return null;
         var others = s.Config.Hosts.Keys.Where(host => host != r.Source && s.Host(host).IsLiving).ToList();
-        return others.Count == 0 || others.Exists(IsAboutToReport) ? null : ReplicaHosts.WhyNoFailover(s, s.Config.Vms[vm], r);
+        return others.Count == 0 || others.Exists(IsAboutToReport) ? null : ZfsReplicaHosts.WhyNoFailover(s, s.Config.Vms[vm], r);
 
         bool IsAboutToReport(MemberName host) => r.ReportOf(s, host) is null && r.On(host).Outdated is null && r.HeldJobs.IsEmpty
-            && (v.SinceLearned(r.Since) < Grace || v.Now - v.Peer(host).LifeLearned < Grace);
+            && (v.SinceLearned(r.Since) < Grace || v.Now - v.Peer(host).BootLearnedAt < Grace);
     }
 
     /// <summary>A VM without an owner has its alarm from placement.</summary>
@@ -51,15 +51,15 @@ internal static class ReplicaWarnings
     {
         if (s.Vm(vm) is not { Wanted: true, Active: false, Owner.Host: var owner } state || !s.IsOwned(vm) || owner == r.Source)
             return null;
-        if (ReplicaHosts.IsSourceAwaited(s, v, vm))
+        if (ZfsReplicaHosts.IsSourceAwaited(s, v, vm))
             return $"waits up to {Spans.Of(s.Config.Vms[vm].WaitForHost)} for {r.Source} to come back with its newest data "
-                + $"({Replicas.WayOut(vm, owner.Value)})";
+                + $"({DrbdCopies.WayOut(vm, owner.Value)})";
         // Its takeover waits too, and the start order says so.
         if (!s.Host(r.Source).IsLiving && StartDependencies.WhyWait(s, vm) is not null) return null;
         // Accepting a loss would not help.
         if (r.On(owner).Failed is { Step.Action: ReplicationAction.TakeOver } failed && v.SinceLearned(state.Since) >= Grace)
             return $"waits until {owner} can prepare its replica, which is tried again: {failed.Reason}";
         var isUnderWay = r.StepOf(s, r.Source) is not null && (r.Source == v.Self || v.Peer(r.Source).IsHeard);
-        return isUnderWay || v.SinceLearned(state.Since) < Grace ? null : ReplicaHosts.WhyWait(s, vm, r);
+        return isUnderWay || v.SinceLearned(state.Since) < Grace ? null : ZfsReplicaHosts.WhyWait(s, vm, r);
     }
 }

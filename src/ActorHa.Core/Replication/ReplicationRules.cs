@@ -11,7 +11,7 @@ internal static class ReplicationRules
     /// <summary>A VM that stays down is offered to the host of a failed migration or takeover again after this.</summary>
     private static readonly TimeSpan OfferAgainAfter = TimeSpan.FromMinutes(2);
 
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(10);
 
     /// <summary>A host records what has become of its step.</summary>
     public static Decision? End(ClusterState s, View v, Refusals no)
@@ -73,11 +73,11 @@ internal static class ReplicationRules
     private static ReplicationStep? Takeover(ClusterState s, View v, VmName vm, VmReplication r)
     {
         if (r.EndIn(s) is not { At: { } lastWrite } end || r.Takeover is not null) return null;
-        if (!NeedsItsData(Purpose.TakeOver, s, v, vm, v.Self) || ReplicaHosts.IsSourceAwaited(s, v, vm)) return null;
+        if (!NeedsItsData(Purpose.TakeOver, s, v, vm, v.Self) || ZfsReplicaHosts.IsSourceAwaited(s, v, vm)) return null;
         if (ReplicaReports.FactsSince(v, vm, 0) is not { } facts) return null;
         var oldest = r.CompleteIn(s) is { } complete && complete.Host == v.Self
             ? complete.Snapshot.TakenAt
-            : ReplicaHosts.Oldest(s.Config.Vms[vm], lastWrite);
+            : ZfsReplicaHosts.Oldest(s.Config.Vms[vm], lastWrite);
         var isDoubtful = r.NotBefore is not null && r.CurrentOn(v.Self, facts.Snapshot) is null;
         var mayHaveUnsentWrites = isDoubtful || r.On(v.Self).Outdated is not null;
         return new(TakeOver)
@@ -106,7 +106,7 @@ internal static class ReplicationRules
     }
 
     private static ReplicationStep? LastRun(ClusterState s, View v, VmName vm, VmReplication r) =>
-        v.Self == r.Source && ReplicaHosts.TargetOfLastRun(s, vm, r) is { } target ? new(Send) { Peer = target } : null;
+        v.Self == r.Source && ZfsReplicaHosts.TargetOfLastRun(s, vm, r) is { } target ? new(Send) { Peer = target } : null;
 
     private static ReplicationStep? Discarding(View v, VmReplication r) =>
         r.On(v.Self).GivenUp is [var copy, ..] ? new(Discard) { Copy = copy } : null;
@@ -120,7 +120,7 @@ internal static class ReplicationRules
     };
 
     private static TimeSpan Pause(ClusterState s, FailedStep failed) =>
-        TimeSpan.FromTicks(Math.Min(LongestPause.Ticks, s.Config.Timers.RetryFirst.Ticks << Math.Min(failed.Count - 1, 20)));
+        TimeSpan.FromTicks(Math.Min(MaxPause.Ticks, s.Config.Timers.RetryFirst.Ticks << Math.Min(failed.Count - 1, 20)));
 
     private static Decision Ended(ClusterState s, View v, VmName vm, VmReplication r, ReplicationStep step, ReplicationAnswer answer)
     {

@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>What is known of a VM whose local disks are replicated at intervals. Ask <see cref="ReplicaHosts"/> where it may run.</summary>
+/// <summary>
+/// What is known of a VM whose local disks are replicated at intervals. Ask <see cref="ZfsReplicaHosts"/> where it may run.
+/// </summary>
 /// <param name="Source">The host with its current data. That is the one with its configuration.</param>
 /// <param name="Since">The entry that named that host.</param>
 public sealed record VmReplication(MemberName Source, long Since)

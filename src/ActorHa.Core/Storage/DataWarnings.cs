@@ -17,7 +17,7 @@ internal static class DataWarnings
                 no.Alarm(AlarmKind.FailoverWouldFail, vm.Value, $"{vm} could not fail over from {host}: {why}");
 
             // Any other "unknown" of the host that runs the guest ends with its next look.
-            bool IsLasting(NewestData data) => data.IsThere == false || Replicas.HasDiverged(s, vm, host);
+            bool IsLasting(NewestData data) => data.IsThere == false || DrbdCopies.HasDiverged(s, vm, host);
         }
         foreach (var vm in Suspended(v))
             no.Alarm(

@@ -20,13 +20,13 @@ public static class DiskClaims
         // What the journal knows already has its own alarm, and placement heeds it.
         if (NewestData.OfDevices(s, vm, v.Self, facts) is { IsYes: false } data && NewestData.OfCopies(s, vm, v.Self).IsYes)
             return $"the newest data ({data.Reason})";
-        if (WhichIsUnguarded(s, facts) is { } resource) return $"{Replicas.Settings} for the DRBD resource {resource}";
+        if (WhichIsUnguarded(s, facts) is { } resource) return $"{DrbdCopies.Settings} for the DRBD resource {resource}";
         return InUse(s, v, vm, facts) is { } other ? $"a disk of its own ({other.Writer} has {other.Disk} too)" : null;
     }
 
     /// <summary>A resource that has ActorHa's settings on its writer, but not on this host; null = none.</summary>
     private static string? WhichIsUnguarded(ClusterState s, DiskFacts facts) => facts.Replicas
-        .Where(copy => copy is { IsInSync: true, IsGuarded: false } && Replicas.Of(s, copy.Resource)?.Peer == PeerCopy.Current)
+        .Where(copy => copy is { IsInSync: true, IsGuarded: false } && DrbdCopies.Of(s, copy.Resource)?.Peer == PeerCopy.Current)
         .Select(copy => copy.Resource)
         .FirstOrDefault();
 
@@ -39,15 +39,15 @@ public static class DiskClaims
         var (vm, facts, self) = (c.Vm, c.Facts, v.Self);
         if (!s.Config.Vms.ContainsKey(vm)) return Decision.Refused($"there is no VM {vm}");
         if (NewestData.OfDevices(s, vm, self, facts) is { IsYes: false } data)
-            return Decision.Refused(facts.Missing.IsEmpty ? $"{data.Reason}; {Replicas.WayOut(vm, self.Value)}" : data.Reason);
+            return Decision.Refused(facts.Missing.IsEmpty ? $"{data.Reason}; {DrbdCopies.WayOut(vm, self.Value)}" : data.Reason);
         if (InUse(s, v, vm, facts) is { } conflict)
             return Decision.Refused($"it {conflict.Reason}", isTemporary: true);
         if (!s.Owns(self, vm)) return DecideForMigration(s, vm, self, facts);
         foreach (var copy in facts.Replicas)
-            if (Replicas.WhyNotUse(s, self, copy) is { } old)
-                return Decision.Refused($"{old} ({Replicas.WayOut(vm, self.Value)})", isTemporary: true);
+            if (DrbdCopies.WhyNotUse(s, self, copy) is { } old)
+                return Decision.Refused($"{old} ({DrbdCopies.WayOut(vm, self.Value)})", isTemporary: true);
         List<Event> events =
-            [.. facts.Replicas.Select(copy => new ReplicaRecorded(copy.Resource, self, Replicas.PeerOf(s, copy, facts.AsOf)))];
+            [.. facts.Replicas.Select(copy => new ReplicaRecorded(copy.Resource, self, DrbdCopies.PeerOf(s, copy, facts.AsOf)))];
         var storage = VmStorage.Of(s, vm, self, facts);
         if (!VmStorage.AreAlike(storage, s.Vm(vm).Storage)) events.Add(new VmStorageRecorded(vm, storage));
         if (events.Count == 0 || !s.AllRead(events[0])) return Decision.Already($"{self} has the disks of {vm}");
@@ -62,14 +62,14 @@ public static class DiskClaims
             return Decision.Refused($"{self} does not own {vm}", isTemporary: true);
         // From the hand-over on, the journal would count on this host's handler.
         if (WhichIsUnguarded(s, facts) is { } resource)
-            return Decision.Refused($"on {self}, the DRBD resource {resource} needs {Replicas.Settings}");
+            return Decision.Refused($"on {self}, the DRBD resource {resource} needs {DrbdCopies.Settings}");
         return Decision.Already($"{self} has the disks of {vm}");
     }
 
     /// <summary>It is recorded even if the journal says so already: that keeps a look from before it from counting.</summary>
     internal static Decision Decide(ClusterState s, View v, ClaimReplica c)
     {
-        if (Replicas.WhyNotUse(s, v.Self, c.Copy) is { } why) return Decision.Refused(why);
+        if (DrbdCopies.WhyNotUse(s, v.Self, c.Copy) is { } why) return Decision.Refused(why);
         var outdated = new ReplicaRecorded(c.Copy.Resource, v.Self, PeerCopy.Outdated);
         // Beside an older member nothing can be recorded, and without a record no copy is promoted.
         return s.AllRead(outdated) ? Decision.Record("fence-peer", outdated.Sentence, outdated) : Decision.Already(outdated.Sentence);

@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 internal static class DiskFactRules
 {
     /// <summary>Keeps an entry well below the journal's limit.</summary>
-    private const int MostPerEntry = 100;
+    private const int MaxPerEntry = 100;
 
     /// <summary>
     /// Any member records that a VM has come to another host with its DRBD resources, since that host may be lost at once.
@@ -13,7 +13,7 @@ internal static class DiskFactRules
     {
         foreach (var vm in s.Derived.WithCopies)
             foreach (var resource in s.Vm(vm).Storage!.Replicas.Names)
-                if (Replicas.AfterArrival(s, vm, resource) is { } writer) return Decision.Record("storage", writer.Sentence, writer);
+                if (DrbdCopies.AfterArrival(s, vm, resource) is { } writer) return Decision.Record("storage", writer.Sentence, writer);
         return null;
     }
 
@@ -24,7 +24,7 @@ internal static class DiskFactRules
         var news = v.UnmanagedReplicas.Replicas.IsEmpty ? [] : ReplicaNews(s, v.Self, v.UnmanagedReplicas, hasGuest: false);
         if (!ReferenceEquals(s.Derived.RecordedFacts, v.Storage))
             news = news.Concat(v.Storage.Where(vm => s.Config.Vms.ContainsKey(vm.Key)).SelectMany(vm => News(s, v, vm.Key, vm.Value)));
-        var readable = news.Where(one => s.AllRead(one.Event)).DistinctBy(one => one.Sentence).Take(MostPerEntry).ToList();
+        var readable = news.Where(one => s.AllRead(one.Event)).DistinctBy(one => one.Sentence).Take(MaxPerEntry).ToList();
         if (readable.Count > 0)
             return Decision.Record("storage", string.Join("; ", readable.Select(one => one.Sentence)), readable.Select(one => one.Event));
         s.Derived.RecordedFacts = v.Storage;
@@ -54,7 +54,7 @@ internal static class DiskFactRules
     private static IEnumerable<(string Sentence, Event Event)> ReplicaNews(ClusterState s, MemberName self, DiskFacts facts, bool hasGuest)
     {
         foreach (var copy in facts.Replicas)
-            if (Replicas.News(s, self, copy, facts.AsOf, hasGuest) is { } replica) yield return (replica.Sentence, replica);
+            if (DrbdCopies.News(s, self, copy, facts.AsOf, hasGuest) is { } replica) yield return (replica.Sentence, replica);
     }
 
     private static IEnumerable<(string Sentence, Event Event)> Report(ClusterState s, MemberName self, VmName vm, DiskFacts facts)

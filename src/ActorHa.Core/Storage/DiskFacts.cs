@@ -29,7 +29,7 @@ public sealed record DiskFacts
     /// <summary>This host's clients that the storage would wait for if the host died.</summary>
     public ImmutableArray<StorageClient> Clients { get; init; } = [];
 
-    /// <summary>Null unless <see cref="ReplicaHosts.AreFollowed"/>.</summary>
+    /// <summary>Null unless <see cref="ZfsReplicaHosts.AreFollowed"/>.</summary>
     public ReplicationFacts? Replication { get; init; }
 
     /// <summary>Null unless a failover from or to this host would have to wait for the storage.</summary>
@@ -101,8 +101,8 @@ public sealed record StorageClient(string Kind, string Place, string Id)
 public sealed record StorageDelay(TimeSpan Length, string Reason, string Remedy);
 
 /// <summary>This host's newest facts about the VMs' disks.</summary>
-public sealed record StorageSaid(ImmutableSortedDictionary<VmName, DiskFacts> Vms) : QuorumMessage
+public sealed record StorageReported(ImmutableSortedDictionary<VmName, DiskFacts> Vms) : QuorumMessage
 {
-    /// <summary>Its copies of the resources that <see cref="Replicas.Unmanaged"/> names.</summary>
+    /// <summary>Its copies of the resources that <see cref="DrbdCopies.Unmanaged"/> names.</summary>
     public DiskFacts UnmanagedReplicas { get; init; } = DiskFacts.None;
 }

@@ -57,7 +57,7 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
 /// <param name="Index">The entry that recorded them.</param>
 public sealed record VmClients(Owner Owner, ImmutableArray<StorageClient> Clients, long Index);
 
-/// <summary>What is known of a DRBD resource. Read it with <see cref="Replicas.Of"/>.</summary>
+/// <summary>What is known of a DRBD resource. Read it with <see cref="DrbdCopies.Of"/>.</summary>
 /// <param name="Writer">The host that was last allowed to write, or seen writing.</param>
 /// <param name="Peer">The state of the other copy.</param>
 /// <param name="Index">The entry that recorded it.</param>
@@ -128,7 +128,7 @@ public sealed record ReplicaRecorded(string Resource, MemberName Writer, PeerCop
     internal string Sentence => Peer switch
     {
         PeerCopy.Same => $"the DRBD resource {Resource} is not in use, and both copies have every write",
-        PeerCopy.Diverged => Replicas.Divergence(Resource, Writer),
+        PeerCopy.Diverged => DrbdCopies.Divergence(Resource, Writer),
         PeerCopy.Current => Writes("whose other copy is up to date"),
         PeerCopy.Unguarded => Writes("whose other copy could fall behind unnoticed"),
         PeerCopy.Newer => Writes("but only to the other copy: its own disk has failed"),

@@ -24,7 +24,7 @@ public sealed record SetDashboardUser(string Name, DashboardUser? User, string O
 /// <summary>Decides the commands about secrets and users, and raises their alarms.</summary>
 public static class TrustRules
 {
-    private const int MostUsers = 100;
+    private const int MaxUsers = 100;
     private static readonly TimeSpan SlowAfter = TimeSpan.FromMinutes(2);
 
     /// <summary>What the rotation waits for; null if there is none.</summary>
@@ -97,7 +97,7 @@ public static class TrustRules
     {
         var exists = s.Users.Any(user => user.Name == c.Name);
         if (!exists && c.User is null) return Decision.Refused($"there is no user {c.Name}");
-        if (!exists && s.Users.Length >= MostUsers) return Decision.Refused($"there are {MostUsers} users already: remove one first");
+        if (!exists && s.Users.Length >= MaxUsers) return Decision.Refused($"there are {MaxUsers} users already: remove one first");
         var what = c.User is { } user
             ? $"sets the dashboard user {c.Name} ({user.Role.ToString().ToLowerInvariant()})"
             : $"removes the dashboard user {c.Name}";

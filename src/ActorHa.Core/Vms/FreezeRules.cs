@@ -9,11 +9,11 @@ internal static class FreezeRules
         if (s.Config.Policies.FreezeAtMost is not { } most) return null;
         if (!v.IsHost || !v.Well || v.Stopping) return null;
         if (HostReports.Awaited(s) is not null) return null;
-        if (!s.Derived.AnyHomeless) return null;
+        if (!s.Derived.AnyNeedsHost) return null;
         var usable = Eligibility.UsableHosts(s, v);
         // The first usable host records it, and the others read the entry.
         if (usable.Count == 0 || usable.Min() != v.Self) return null;
-        var due = s.Config.Vms.Keys.Where(vm => Placer.IsHomeless(s, vm) && FreezePolicy.IsFrozen(s, vm))
+        var due = s.Config.Vms.Keys.Where(vm => Placer.NeedsHost(s, vm) && FreezePolicy.IsFrozen(s, vm))
             .Where(vm => v.SinceLearned(s.Vm(vm).Since) > most).ToList();
         return due.Count == 0 ? null : Decision.Record(
             "thaw",

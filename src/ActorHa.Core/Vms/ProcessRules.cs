@@ -117,7 +117,7 @@ internal static class ProcessRules
 
     private static bool HasEnded(ClusterState s, View v, in SeenVm own) =>
         own is { State.Wanted: true, Seen.IsGone: true }
-        && !Copies.RunsElsewhere(s, v, own.Vm);
+        && !VmProcesses.RunsElsewhere(s, v, own.Vm);
 
     /// <summary>A start that was blocked is no failure: its reason is recorded, and it is tried again for as long as that lasts.</summary>
     private static Decision? Retry(ClusterState s, View v, in SeenVm own)

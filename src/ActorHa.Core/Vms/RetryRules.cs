@@ -16,12 +16,12 @@ internal static class RetryRules
     {
         if (!v.IsHost || !v.Well || v.Stopping) return null;
         if (HostReports.Awaited(s) is not null) return null;
-        if (!s.Derived.AnyHomeless) return null;
+        if (!s.Derived.AnyNeedsHost) return null;
         var usable = Eligibility.UsableHosts(s, v);
         foreach (var vm in s.Config.Vms.Keys)
         {
             var state = s.Vm(vm);
-            if (state.GaveUpOn.IsEmpty || !Placer.IsHomeless(s, vm)) continue;
+            if (state.GaveUpOn.IsEmpty || !Placer.NeedsHost(s, vm)) continue;
             if (v.Lacks.Missing.GetValueOrDefault(vm) is { Length: > 0 } missing) no.Say(vm.Value, $"{vm} lacks on {v.Self}: {missing}");
             // A host with room on which it has not failed yet is left to placement.
             var others = HostCapacity.Allowed(s, vm).Where(h => usable.Contains(h) && !state.GaveUpOn.Contains(h));

@@ -91,8 +91,8 @@ internal static class SearchRules
 
     private static Decision? BeginDue(ClusterState s, View v)
     {
-        if (!s.Derived.AnyHomeless) return null;
-        var due = s.Config.Vms.Keys.Where(vm => Placer.IsHomeless(s, vm) && Searches.IsDue(s, v, vm)).ToList();
+        if (!s.Derived.AnyNeedsHost) return null;
+        var due = s.Config.Vms.Keys.Where(vm => Placer.NeedsHost(s, vm) && Searches.IsDue(s, v, vm)).ToList();
         if (due.Count == 0) return null;
         return Decision.Record(
             "search",

@@ -3,12 +3,14 @@ using ActorHa.Core.Wire;
 namespace ActorHa.Core;
 
 /// <summary>An input to one peer's failure detector.</summary>
-public abstract record WatchMessage;
+public abstract record DetectorMessage;
 
 /// <summary>A valid heartbeat from the peer itself.</summary>
 /// <param name="Boot">Key of its boot; see <see cref="BootKeys"/>.</param>
 /// <param name="Sequence">Its number; replays are already dropped.</param>
-/// <param name="MindAge">The time since its decision loop last ran, so that the heartbeat thread cannot hide a stalled agent.</param>
+/// <param name="DecisionLoopAge">
+/// The time since its decision loop last ran, so that the heartbeat thread cannot hide a stalled agent.
+/// </param>
 /// <param name="Well">Its hypervisor answers and its storage takes writes.</param>
 /// <param name="ConfigNumber">Configuration that it decides by.</param>
 /// <param name="At">Kernel's receive time on our clock.</param>
@@ -17,8 +19,9 @@ public abstract record WatchMessage;
 /// </param>
 /// <param name="JournalPosition">The newest journal entry that it has seen, see <see cref="JournalHead.Position"/>.</param>
 public sealed record BeatHeard(
-    ulong Boot, long Sequence, TimeSpan MindAge, bool Well, long ConfigNumber, Instant At, Instant? HeardUsAt, long JournalPosition = 0)
-    : WatchMessage
+    ulong Boot, long Sequence, TimeSpan DecisionLoopAge, bool Well, long ConfigNumber, Instant At, Instant? HeardUsAt,
+    long JournalPosition = 0)
+    : DetectorMessage
 {
     /// <summary>The message for a heartbeat that arrived at that time.</summary>
     /// <param name="beat">The heartbeat.</param>
@@ -28,29 +31,29 @@ public sealed record BeatHeard(
     public static BeatHeard Of(in Beat beat, Instant at, WireName self, ulong boot)
     {
         Instant? us = beat.TryFind(self, out var echo) && echo.BootPrefix == boot ? at - TimeSpan.FromMilliseconds(echo.AgeMs) : null;
-        var age = TimeSpan.FromMilliseconds(beat.MindAgeMs);
+        var age = TimeSpan.FromMilliseconds(beat.DecisionLoopAgeMs);
         return new(WireIds.PrefixOf(beat.Boot), beat.Sequence, age, beat.IsWell, beat.ConfigNumber, at, us, beat.JournalPosition);
     }
 }
 
 /// <summary>Another member has heard the peer directly.</summary>
-public sealed record PeerSighted(MemberName By, ulong Boot, long Sequence, Instant At) : WatchMessage;
+public sealed record PeerSighted(MemberName By, ulong Boot, long Sequence, Instant At) : DetectorMessage;
 
 /// <summary>The result of a power reading that was requested at that time.</summary>
-public sealed record PowerAnswered(Instant Asked, PowerReading Reading) : WatchMessage;
+public sealed record PowerAnswered(Instant Asked, PowerReading Reading) : DetectorMessage;
 
 /// <summary>Whether another process of the host answered a probe that was sent at that time.</summary>
-public sealed record ProbeAnswered(Instant Asked, bool Answers) : WatchMessage;
+public sealed record ProbeAnswered(Instant Asked, bool Answers) : DetectorMessage;
 
 /// <summary>The peer's newest boot according to the journal, and any fence request against it.</summary>
 /// <param name="Boot">Key of its boot; 0 before it has joined.</param>
 /// <param name="Timers">Those in force.</param>
 /// <param name="Request">The open request against it.</param>
 /// <param name="IsHost">Whether it is a host in the current configuration, which can change; null = as before.</param>
-public sealed record LifeKnown(ulong Boot, Timers Timers, Epoch? Request = null, bool? IsHost = null) : WatchMessage
+public sealed record BootKnown(ulong Boot, Timers Timers, Epoch? Request = null, bool? IsHost = null) : DetectorMessage
 {
     /// <summary>The message for a peer's failure detector after the state has changed.</summary>
-    public static LifeKnown Of(ClusterState s, MemberName peer)
+    public static BootKnown Of(ClusterState s, MemberName peer)
     {
         var host = s.Host(peer);
         return new(BootKeys.Of(host.Boot), s.Config.Timers, host.Request?.Number, s.Config.Hosts.ContainsKey(peer));
@@ -61,14 +64,14 @@ public sealed record LifeKnown(ulong Boot, Timers Timers, Epoch? Request = null,
 /// A hint that the peer's power may have changed, such as a trap from its chassis. It triggers queries, but is never evidence, so a forged
 /// one causes only a limited number of queries.
 /// </summary>
-public sealed record LookNow : WatchMessage;
+public sealed record PowerChangeHinted : DetectorMessage;
 
 /// <summary>Time has passed.</summary>
-public sealed record WatchTick : WatchMessage;
+public sealed record DetectorTick : DetectorMessage;
 
 /// <summary>The queries that a failure detector requests.</summary>
 [Flags]
-public enum WatchAsk
+public enum DetectorQueries
 {
     /// <summary>Nothing.</summary>
     None,
@@ -86,4 +89,4 @@ public enum WatchAsk
 /// <param name="News">
 /// The view if the decision loop should know: a verdict, a reading, or signs of life that are a quarter of a second newer.
 /// </param>
-public readonly record struct WatchTurn(WatchAsk Ask, PeerView? Seen, PeerView? News);
+public readonly record struct DetectorResult(DetectorQueries Ask, PeerView? Seen, PeerView? News);

@@ -69,7 +69,8 @@ internal static class Membership
         foreach (var vm in next.Vms.Keys)
         {
             if (NewestData.OnlyHost(s, vm) != host) continue;
-            var wayOut = s.Vm(vm).Pin is null ? $"first move it ({Replicas.WayOut(vm, "HOST")})" : "first move that disk, or remove it too";
+            var wayOut =
+                s.Vm(vm).Pin is null ? $"first move it ({DrbdCopies.WayOut(vm, "HOST")})" : "first move that disk, or remove it too";
             return $"{host} is missing from the file but alone has the newest data of {vm}: {wayOut}";
         }
         return null;

@@ -63,7 +63,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     }
 
     /// <summary>Processes a message.</summary>
-    public WatchTurn Receive(WatchMessage message, Instant now)
+    public DetectorResult Receive(DetectorMessage message, Instant now)
     {
         switch (message)
         {
@@ -71,18 +71,18 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
             case PeerSighted sighting: _signs.TryAdd(sighting.Boot, sighting.Sequence, sighting.At, _isHost); break;
             case PowerAnswered power: _queries.OnPowerRead(power, now); break;
             case ProbeAnswered probe: OnProbeEnded(probe); break;
-            case LifeKnown known: OnBootKnown(known, now); break;
+            case BootKnown known: OnBootKnown(known, now); break;
         }
 
         var queries = DueQueries(now);
-        if (message is LookNow) queries |= _queries.ForHint(now, _isHost);
+        if (message is PowerChangeHinted) queries |= _queries.ForHint(now, _isHost);
 
         var view = Judge(now);
         var hasChanged = view != View;
         var isNews = IsNews(view);
         View = view;
         if (isNews) _reported = view;
-        return new WatchTurn(queries, hasChanged ? view : null, isNews ? view : null);
+        return new DetectorResult(queries, hasChanged ? view : null, isNews ? view : null);
     }
 
     private void OnHeartbeat(BeatHeard beat)
@@ -99,7 +99,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         if (_signs.TryAdd(beat.Boot, beat.Sequence, beat.At, _isHost)) _lastValidBeat = beat;
     }
 
-    private bool IsStalled(BeatHeard? beat) => beat?.MindAge > _timers.MindTimeout;
+    private bool IsStalled(BeatHeard? beat) => beat?.DecisionLoopAge > _timers.MindTimeout;
 
     private void OnProbeEnded(ProbeAnswered probe)
     {
@@ -123,7 +123,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
             && asked - lost.Asked < _timers.SuspectAfter;
     }
 
-    private void OnBootKnown(LifeKnown known, Instant now)
+    private void OnBootKnown(BootKnown known, Instant now)
     {
         _timers = known.Timers;
         _isHost = known.IsHost ?? _isHost;
@@ -138,10 +138,10 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         _reachedAt = null;
     }
 
-    private WatchAsk DueQueries(Instant now)
+    private DetectorQueries DueQueries(Instant now)
     {
         if (now - LastSign >= _timers.LookAfter) return _queries.ForSilence(now, LastSign, _isHost);
-        return now >= EarlyQueryAt() ? _queries.ForLateHeartbeat(now, LastSign) : WatchAsk.None;
+        return now >= EarlyQueryAt() ? _queries.ForLateHeartbeat(now, LastSign) : DetectorQueries.None;
     }
 
     /// <summary>
@@ -158,7 +158,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     /// <summary>Whether the decision loop should know. Every heartbeat changes the times, but the loop need not run for each.</summary>
     private bool IsNews(PeerView view)
     {
-        if (!view.IsButLater(_reported)) return true;
+        if (!view.DiffersOnlyInTimes(_reported)) return true;
 
         // A response from a host with a fence pending is reported at once.
         var hasNewResponse = view.AnsweredAt is { } answered && answered.IsNewerThan(_reported.AnsweredAt);
@@ -185,8 +185,8 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         {
             Verdict = verdict,
             Evidence = DescribeEvidence(verdict, asked, answers, power),
-            Life = _isHost ? _signs.Boot : null,
-            LifeLearned = _signs.BootLearnedAt,
+            Boot = _isHost ? _signs.Boot : null,
+            BootLearnedAt = _signs.BootLearnedAt,
             EverHeard = _signs.HeardAt is not null,
             HeardAt = _signs.HeardAt,
             HearsUs = _signs.HeardUsAt,

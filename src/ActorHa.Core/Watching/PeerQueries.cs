@@ -56,35 +56,35 @@ internal sealed class PeerQueries
     }
 
     /// <summary>The queries before look-after ends. An early "off" is the first of the proof's two readings, which saves time.</summary>
-    public WatchAsk ForLateHeartbeat(Instant now, Instant lastSign)
+    public DetectorQueries ForLateHeartbeat(Instant now, Instant lastSign)
     {
-        var queries = WatchAsk.None;
+        var queries = DetectorQueries.None;
         var wasProbed = _probedEarlyAt > lastSign;
         if (!wasProbed)
         {
             _probedEarlyAt = now;
-            queries |= WatchAsk.Probe;
+            queries |= DetectorQueries.Probe;
         }
 
         if (now - _readEarlyAt < _earlyPause || HasEarlyReading(now, lastSign)) return queries;
         _readEarlyAt = now;
         _earlyPause = MaxEarlyPause;
-        return queries | WatchAsk.Power;
+        return queries | DetectorQueries.Power;
     }
 
-    public WatchAsk ForSilence(Instant now, Instant lastSign, bool isHost)
+    public DetectorQueries ForSilence(Instant now, Instant lastSign, bool isHost)
     {
-        var queries = WatchAsk.None;
+        var queries = DetectorQueries.None;
         var needsReading = isHost && !HasEarlyReading(now, lastSign);
         if (needsReading && !IsCurrent(_readAt))
         {
             _readAt = now;
-            queries |= WatchAsk.Power;
+            queries |= DetectorQueries.Power;
         }
 
         if (IsCurrent(_probedAt)) return queries;
         _probedAt = now;
-        return queries | WatchAsk.Probe;
+        return queries | DetectorQueries.Probe;
 
         bool IsCurrent(Instant? sent) => sent >= lastSign && now - sent < Interval;
     }
@@ -93,11 +93,11 @@ internal sealed class PeerQueries
     /// Queries at once, so that the results are ready when look-after ends. These queries are counted separately, because a forged hint
     /// must not postpone those that silence triggers.
     /// </summary>
-    public WatchAsk ForHint(Instant now, bool isHost)
+    public DetectorQueries ForHint(Instant now, bool isHost)
     {
-        if (now - _hintedAt < HintInterval) return WatchAsk.None;
+        if (now - _hintedAt < HintInterval) return DetectorQueries.None;
         _hintedAt = now;
-        return isHost ? WatchAsk.Power | WatchAsk.Probe : WatchAsk.Probe;
+        return isHost ? DetectorQueries.Power | DetectorQueries.Probe : DetectorQueries.Probe;
     }
 
     /// <summary>Whether the early reading is in flight or has said "off". After any other answer the power may have gone since.</summary>

@@ -15,7 +15,7 @@ public sealed record PeerView
     /// <summary>
     /// Key of the boot that this view is about, see <see cref="BootKeys"/>; null = any boot, because a witness does not join.
     /// </summary>
-    public ulong? Life { get; init; }
+    public ulong? Boot { get; init; }
 
     /// <summary>This agent process has received a valid heartbeat of that boot, directly or through another member.</summary>
     public bool EverHeard { get; init; }
@@ -35,7 +35,7 @@ public sealed record PeerView
     // All times are on this member's clock.
 
     /// <summary>When this member learned of its join, which is the first sign of life of a boot.</summary>
-    public Instant? LifeLearned { get; init; }
+    public Instant? BootLearnedAt { get; init; }
 
     /// <summary>Its newest heartbeat, received by this member or directly by another.</summary>
     public Instant? HeardAt { get; init; }
@@ -67,7 +67,7 @@ public sealed record PeerView
     /// Whether the two views differ at most in the times of the last heartbeat, echo and probe response. The first of each counts as a
     /// difference.
     /// </summary>
-    public bool IsButLater(PeerView other) =>
+    public bool DiffersOnlyInTimes(PeerView other) =>
         HeardAt.HasValue == other.HeardAt.HasValue
         && HearsUs.HasValue == other.HearsUs.HasValue
         && AnsweredAt.HasValue == other.AnsweredAt.HasValue
@@ -77,8 +77,8 @@ public sealed record PeerView
         && Power == other.Power
         && ConfigNumber == other.ConfigNumber
         && JournalPosition == other.JournalPosition
-        && Life == other.Life
-        && LifeLearned == other.LifeLearned
+        && Boot == other.Boot
+        && BootLearnedAt == other.BootLearnedAt
         && ReachedAt == other.ReachedAt
         && Evidence == other.Evidence;
 }

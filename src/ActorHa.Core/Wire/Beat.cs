@@ -41,7 +41,7 @@ public struct Beat
     public ulong AgentRun { get; set; }
 
     /// <summary>Milliseconds since the decision loop last ran; <see cref="uint.MaxValue"/> = longer, or never.</summary>
-    public uint MindAgeMs { get; set; }
+    public uint DecisionLoopAgeMs { get; set; }
 
     /// <summary>The sender's health.</summary>
     public BeatHealth Health { get; set; }
@@ -165,7 +165,8 @@ public static class WireIds
     }
 
     /// <summary>A duration as whole milliseconds on the wire, held within its bounds.</summary>
-    public static uint Milliseconds(TimeSpan age) => age <= TimeSpan.Zero ? 0 : (uint)Math.Min(age.Ticks / TimeSpan.TicksPerMillisecond, uint.MaxValue);
+    public static uint Milliseconds(TimeSpan age) =>
+        age <= TimeSpan.Zero ? 0 : (uint)Math.Min(age.Ticks / TimeSpan.TicksPerMillisecond, uint.MaxValue);
 
     private static ulong Short(string text) => BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 }

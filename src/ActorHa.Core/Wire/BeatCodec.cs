@@ -40,7 +40,8 @@ public sealed class BeatCodec
     /// <exception cref="ArgumentException">The key is too short to be a secret.</exception>
     public BeatCodec(string cluster, ReadOnlySpan<byte> key)
     {
-        if (key.Length < MinKeyLength) throw new ArgumentException($"the heartbeat key has {key.Length} bytes, at least {MinKeyLength} are needed", nameof(key));
+        if (key.Length < MinKeyLength)
+            throw new ArgumentException($"the heartbeat key has {key.Length} bytes, at least {MinKeyLength} are needed", nameof(key));
         _cluster = WireIds.OfCluster(cluster);
         _key = key.ToArray();
     }
@@ -70,7 +71,7 @@ public sealed class BeatCodec
         BinaryPrimitives.WriteInt64BigEndian(destination[64..], beat.Incarnation.Number);
         BinaryPrimitives.WriteInt64BigEndian(destination[72..], beat.Sequence);
         BinaryPrimitives.WriteUInt64BigEndian(destination[80..], beat.AgentRun);
-        BinaryPrimitives.WriteUInt32BigEndian(destination[88..], beat.MindAgeMs);
+        BinaryPrimitives.WriteUInt32BigEndian(destination[88..], beat.DecisionLoopAgeMs);
         BinaryPrimitives.WriteInt64BigEndian(destination[92..], beat.ConfigNumber);
         BinaryPrimitives.WriteInt64BigEndian(destination[100..], beat.JournalPosition);
         for (var i = 0; i < rows.Length; i++) WriteRow(rows[i], destination.Slice(Head + i * Row, Row));
@@ -126,7 +127,7 @@ public sealed class BeatCodec
         beat.Incarnation = new Incarnation(BinaryPrimitives.ReadInt64BigEndian(signed[64..]));
         beat.Sequence = BinaryPrimitives.ReadInt64BigEndian(signed[72..]);
         beat.AgentRun = BinaryPrimitives.ReadUInt64BigEndian(signed[80..]);
-        beat.MindAgeMs = BinaryPrimitives.ReadUInt32BigEndian(signed[88..]);
+        beat.DecisionLoopAgeMs = BinaryPrimitives.ReadUInt32BigEndian(signed[88..]);
         beat.ConfigNumber = BinaryPrimitives.ReadInt64BigEndian(signed[92..]);
         beat.JournalPosition = BinaryPrimitives.ReadInt64BigEndian(signed[100..]);
         for (var i = 0; i < rows; i++)

@@ -38,7 +38,7 @@ public sealed class BeatReceiver
     /// </summary>
     public GenerationHeard? NewGeneration(in Beat beat)
     {
-        var generation = JournalHead.LineOf(beat.JournalPosition);
+        var generation = JournalHead.GenerationOf(beat.JournalPosition);
         return generation > _generation ? new(_generation = generation) : null;
     }
 

@@ -14,7 +14,7 @@ public sealed class DirectBeat
     /// <param name="stuckMs">The age of the decision loop's last run, in milliseconds, above which the heartbeat counts as missing.</param>
     public void Heard(in Beat beat, uint stuckMs)
     {
-        if (beat.MindAgeMs <= stuckMs) (_boot, _sequence) = (WireIds.PrefixOf(beat.Boot), beat.Sequence);
+        if (beat.DecisionLoopAgeMs <= stuckMs) (_boot, _sequence) = (WireIds.PrefixOf(beat.Boot), beat.Sequence);
     }
 
     /// <summary>Whether another member has heard something newer of the peer, or of another boot.</summary>

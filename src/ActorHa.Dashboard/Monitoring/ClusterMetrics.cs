@@ -18,7 +18,7 @@ internal sealed class ClusterMetrics
     private ClusterMetrics() => _factory = Metrics.WithCustomRegistry(_registry);
 
     /// <summary>The text of <c>/metrics</c>.</summary>
-    public static byte[] Export(ClusterPicture picture)
+    public static byte[] Export(DashboardSnapshot picture)
     {
         var metrics = new ClusterMetrics();
         metrics.AddCluster(picture);
@@ -32,7 +32,7 @@ internal sealed class ClusterMetrics
         return text.ToArray();
     }
 
-    private void AddCluster(ClusterPicture picture)
+    private void AddCluster(DashboardSnapshot picture)
     {
         var status = picture.Status;
         _factory.CreateGauge("actorha_info", "The answering member.", "cluster", "name", "role", "version")
@@ -104,7 +104,7 @@ internal sealed class ClusterMetrics
             foreach (var guest in host.Unmanaged!.Where(guest => !guest.Ignored)) guests.WithLabels(host.Name, guest.Id, guest.Name).Set(1);
     }
 
-    private void AddFailovers(ClusterPicture picture)
+    private void AddFailovers(DashboardSnapshot picture)
     {
         const string stranded = "VMs that would stay down if the host died now, although they are meant to fail over.";
         Gauges("forecast_stranded_vms", stranded, "host", picture.Forecast.Hosts, host => host.Host, host => host.Stranded);

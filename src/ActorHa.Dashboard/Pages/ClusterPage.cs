@@ -7,7 +7,7 @@ public abstract class ClusterPage : ComponentBase
 {
     /// <summary>The cluster now.</summary>
     [Parameter]
-    public required ClusterPicture Picture { get; set; }
+    public required DashboardSnapshot Picture { get; set; }
 
     /// <summary>Whether the visitor can sign out.</summary>
     [Parameter]

@@ -27,7 +27,7 @@ public static class FenceProbe
         foreach (var plug in s.Config.Hosts[host].Fencing.SelectMany(level => level.Plugs))
         {
             // Each plug gets its own registry, so that no cached answer is missing from its recording.
-            await using var registry = new DeviceRegistry(secrets);
+            await using var registry = new FenceDeviceRegistry(secrets);
             var config = s.Config.Devices[plug.Device];
             await using var device = registry.Make(plug.Device, config, plug.Plug);
             device.Expect(hardware, s.Host(host).Joined);
@@ -41,7 +41,7 @@ public static class FenceProbe
     internal static async Task<IReadOnlyList<ProbeStepDto>> StepsAsync(
         IFenceDevice device, IReadOnlyList<string> macs, IEnumerable<string> passwords, TimeSpan timeout, CancellationToken cancel)
     {
-        var redactor = new Redactor(passwords);
+        var redactor = new SecretRedactor(passwords);
         return [await StepAsync("check", CheckAsync), await StepAsync("power", ReadAsync)];
 
         async Task<(string, string)> CheckAsync()
@@ -60,7 +60,7 @@ public static class FenceProbe
         async Task<ProbeStepDto> StepAsync(string name, Func<Task<(string Result, string Detail)>> ask)
         {
             var began = Stopwatch.StartNew();
-            var ((result, detail), exchanges) = await DeviceTrace.OfAsync(ask);
+            var ((result, detail), exchanges) = await FenceDeviceTrace.OfAsync(ask);
             return new(name, [.. exchanges.Select(Clean)], result, redactor.Clean(detail), began.ElapsedMilliseconds);
         }
 

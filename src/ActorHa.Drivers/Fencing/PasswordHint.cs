@@ -8,7 +8,7 @@ namespace ActorHa.Drivers.Fencing;
 /// </summary>
 internal sealed class PasswordHint(IEnumerable<string?> passwords)
 {
-    private readonly string? _oddity = passwords.Select(SavedPassword.Oddity).FirstOrDefault(odd => odd is not null);
+    private readonly string? _oddity = passwords.Select(PasswordFileCheck.Oddity).FirstOrDefault(odd => odd is not null);
 
     /// <summary>The check, with the hint where the password may be why it has failed.</summary>
     public ProtectionCheck AddTo(ProtectionCheck check) => _oddity is not null && check is { Ready: false, Wrong: false }

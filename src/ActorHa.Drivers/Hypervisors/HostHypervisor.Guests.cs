@@ -37,7 +37,7 @@ public sealed partial class HostHypervisor : IChecksGuests
         }
 
         Task<ProbeAnswer> BeginReading() => Task.Factory.StartNew(
-            () => DiskReading.Read(() => backend.DiskPaths(vm, config)), CancellationToken.None, TaskCreationOptions.LongRunning,
+            () => DiskReadProbe.Read(() => backend.DiskPaths(vm, config)), CancellationToken.None, TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
     }
 

@@ -47,7 +47,7 @@ public sealed partial class HostHypervisor
         foreach (var (pid, watched) in _watched)
         {
             if (!IsOtherGuest(watched.Process)) continue;
-            watched.Order();
+            watched.ExpectExit();
             _watched.TryRemove(KeyValuePair.Create(pid, watched));
             _unreportedExits.TryRemove(watched, out _);
         }

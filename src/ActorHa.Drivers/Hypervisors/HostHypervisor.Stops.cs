@@ -29,7 +29,7 @@ public sealed partial class HostHypervisor
 
             ForgetUnreportedExits(vm);
             var departure = await queue.DepartureAsync();
-            return answer with { MayHaveMoved = departure >= Departure.Possible, WasMigrated = departure == Departure.Migrated };
+            return answer with { MayHaveMoved = departure >= MigrationExit.Possible, WasMigrated = departure == MigrationExit.Migrated };
         }, cancel);
     }
 
@@ -62,7 +62,7 @@ public sealed partial class HostHypervisor
             return new StopAnswer(vm, false, $"gone, but the files that pid {string.Join(", ", unlisted)} held open could not be listed");
         try
         {
-            if (await queue.FlushAsync().WaitAsync(_options.KillPatience, cancel) is { } trouble)
+            if (await queue.FlushAsync().WaitAsync(_options.KillTimeout, cancel) is { } trouble)
                 return new StopAnswer(vm, false, $"gone, but {trouble}");
         }
         catch (TimeoutException)
@@ -83,18 +83,18 @@ public sealed partial class HostHypervisor
     private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, VmOperationQueue queue, CancellationToken endGrace,
         CancellationToken cancel)
     {
-        queue.Learn(watched.Process.Images);
+        queue.AddImages(watched.Process.Images);
         var refreshed = watched.Backend?.RefreshAsync(watched.Process) ?? Task.CompletedTask;
         await Task.WhenAny(refreshed, Task.Delay(grace > TimeSpan.Zero ? RefreshBeforeShutdown : RefreshBeforeKill, cancel));
         // The open files can be listed only while the process exists. If the listing hangs, the kill goes ahead without it.
         if (watched.Handle.HoldsImages)
-            await Task.WhenAny(queue.ListAsync(watched.Process.Pid, _kernel.OpenFiles), Task.Delay(_kernel.ListPatience, cancel));
+            await Task.WhenAny(queue.ListAsync(watched.Process.Pid, _kernel.OpenFiles), Task.Delay(_kernel.ListTimeout, cancel));
         cancel.ThrowIfCancellationRequested();
-        watched.Order();
+        watched.ExpectExit();
         var how = "killed";
         if (grace > TimeSpan.Zero && await AskGuestAsync(watched, grace, endGrace, cancel)) how = "the guest shut down";
         else watched.Kill();
-        await Task.WhenAny(watched.Ended, Task.Delay(_options.KillPatience, cancel));
+        await Task.WhenAny(watched.Ended, Task.Delay(_options.KillTimeout, cancel));
         cancel.ThrowIfCancellationRequested();
         return watched.Ended.IsCompleted ? how : null;
     }

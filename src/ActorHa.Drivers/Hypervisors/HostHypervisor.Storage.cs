@@ -50,7 +50,7 @@ public sealed partial class HostHypervisor : IUsesStorage
         if (!wasKilled) return answer;
         var isStorageHung = wasInKernel || await _storage.IsSilentAsync(() => PartsOf(vm, definition)).WaitAsync(cancelStart);
         if (!isStorageHung) return answer;
-        return answer with { IsBlocked = true, Detail = $"{HostStorage.Silent}, or still waits for a dead host" };
+        return answer with { IsBlocked = true, Detail = $"{HostStorage.NoAnswerMessage}, or still waits for a dead host" };
     }
 
     private Task<StorageObstacle?> PrepareAsync(VmName vm, VmDefinition definition, CancellationToken cancel)

@@ -26,7 +26,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     private readonly KernelCalls _kernel;
     private readonly ProcessTable _table;
     private readonly IGuestRuntime[] _runtimes;
-    private readonly Search<VmProcess> _search;
+    private readonly ProcessScanner<VmProcess> _search;
     private readonly ProcessExitMonitor _exitMonitor = new();
     private readonly ConcurrentDictionary<int, WatchedVm> _watched = new();
     private readonly ConcurrentDictionary<VmName, VmOperationQueue> _queues = new();
@@ -56,10 +56,10 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         _kernel = kernel;
         _table = new ProcessTable(kernel.Read, options.Qemu.RuntimeDirectory, _backends);
         _runtimes = [_table, .. _backends.Select(one => one.Runtime).OfType<IGuestRuntime>()];
-        _search = new(() => Adopt(each => each.Scan()), () => Adopt(each => each.ScanLikely(IsWatched)), kernel.SearchPatience);
-        _inspector = new VmInspector(_backends, kernel.SearchPatience, UnmountedShare);
+        _search = new(() => Adopt(each => each.Scan()), () => Adopt(each => each.ScanLikely(IsWatched)), kernel.SearchTimeout);
+        _inspector = new VmInspector(_backends, kernel.SearchTimeout, UnmountedShare);
         _inventory = new GuestInventory(_backends);
-        _storage = new HostStorage(new StorageSystem(), options.Say);
+        _storage = new HostStorage(new StorageSystem(), options.Log);
         _migrations = new LiveMigrations(options.Migration, options.Qemu.RuntimeDirectory, this) { PrepareAsync = PrepareMigrationAsync };
         _closed = _closing.Token;
         Directory.CreateDirectory(options.Qemu.RuntimeDirectory);
@@ -96,14 +96,14 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     {
         var found = await SearchAsync(cancel);
         // Each scan also does the periodic work, such as keeping QEMU's log from filling /run.
-        foreach (var process in found) BackendOf(process.Driver)?.KeepHouse(process);
+        foreach (var process in found) BackendOf(process.Driver)?.OnScanned(process);
         return [.. found.SelectMany(p => Names(p).Select(vm => new FoundVm(vm, p.Epoch, p.Pid)))];
     }
 
     /// <summary>The VMs that a process may belong to. There are several only if the kernel has truncated its name.</summary>
     private List<VmName> Names(VmProcess process)
     {
-        if (!process.NameIsCut) return [process.Vm];
+        if (!process.IsNameTruncated) return [process.Vm];
         List<VmName> may = [.. _table.NamesLike(process).Union(_queues.Keys.Where(process.Is))];
         return may.Count == 0 ? [process.Vm] : may;
     }
@@ -119,8 +119,8 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         }
         catch (TimeoutException)
         {
-            var seconds = _kernel.SearchPatience.TotalSeconds;
-            throw new IOException($"the process table cannot be read: process {_table.At} has not answered within {seconds:0.#} s");
+            var seconds = _kernel.SearchTimeout.TotalSeconds;
+            throw new IOException($"the process table cannot be read: process {_table.CurrentPid} has not answered within {seconds:0.#} s");
         }
 
         // A VM's identity may have become known during the scan.
@@ -155,7 +155,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     /// <inheritdoc/>
     public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel)
     {
-        if (!IsUsable(order.Vm))
+        if (!IsValidVmName(order.Vm))
             return NotStarted(order, $"'{order.Vm}' cannot be a VM's name here: letters, digits, '.', '-', '_', up to 64");
         if (BackendOf(order.Driver) is not { } backend) return NotStarted(order, $"this version has no driver \"{order.Driver}\"");
         using var cancelOrClosed = CancellationTokenSource.CreateLinkedTokenSource(cancel, _closed);
@@ -194,7 +194,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     /// <summary>
     /// Whether a VM's name can be used as a file name, a unit name and a QEMU option: up to 64 letters, digits and ".-_".
     /// </summary>
-    internal static bool IsUsable(VmName vm)
+    internal static bool IsValidVmName(VmName vm)
     {
         if (vm.Value is not { Length: > 0 and <= 64 } name) return false;
         if (name[0] is '.' or '-') return false;
@@ -214,12 +214,12 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             {
                 var process = _table.Parse(pid, [program, .. arguments])!;
                 var watched = Watch(process, new ProcessHandle(fd, isChild: true), isJustSpawned: true);
-                if (watched is not null) QueueOf(vm).Begin(watched.Process.Images);
+                if (watched is not null) QueueOf(vm).ResetImages(watched.Process.Images);
                 return watched;
             }
 
             // A child cannot vanish before it is reaped, so there is no free descriptor. A VM must not run unwatched.
-            _ = Native.Kill(pid, 9);
+            _ = LinuxNative.Kill(pid, 9);
             return null;
         }
         finally
@@ -246,14 +246,14 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     {
         _unreportedExits.TryRemove(vm, out _);
         _killedInKernel[vm.Process.Vm] = KernelStateOf(vm.Process.Pid).Contains("(disk sleep)", StringComparison.Ordinal);
-        vm.Order();
+        vm.ExpectExit();
         vm.Kill();
-        await Task.WhenAny(vm.Ended, Task.Delay(_options.KillPatience));
+        await Task.WhenAny(vm.Ended, Task.Delay(_options.KillTimeout));
         return vm.Ended.IsCompleted;
     }
 
     /// <inheritdoc/>
-    void IVmProcessMonitor.Tell(VmName vm, GuestNews news)
+    void IVmProcessMonitor.Publish(VmName vm, GuestEvent news)
     {
         if (LiveProcessesOf(vm).FirstOrDefault()?.Process is { } process) _ = PublishNoticeAsync(news.About(process) with { Vm = vm });
     }
@@ -290,7 +290,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
 
         if ((BackendOf(process.Driver)?.Runtime ?? _table).Open(process) is not { } handle) return;
         // Remember the images now: if the process exits before the next stop, that stop must still flush them.
-        QueueOf(process.Vm).Learn(process.Images);
+        QueueOf(process.Vm).AddImages(process.Images);
         Watch(process, handle, isJustSpawned: false);
     }
 

@@ -25,10 +25,10 @@ public sealed record HypervisorOptions
     public Func<bool> IsShuttingDown { get; init; } = () => false;
 
     /// <summary>How long to wait for a killed process to exit (one that is stuck in storage may never), and for each flush.</summary>
-    public TimeSpan KillPatience { get; init; } = TimeSpan.FromSeconds(20);
+    public TimeSpan KillTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>Logs what the backends do besides executing orders.</summary>
-    public Action<string> Say { get; init; } = _ => { };
+    public Action<string> Log { get; init; } = _ => { };
 
     /// <summary>The options that a member's own file sets.</summary>
     public static HypervisorOptions Of(MemberSettings settings) => new()
@@ -38,7 +38,7 @@ public sealed record HypervisorOptions
             Host = settings.Name,
             RuntimeDirectory = settings.Qemu.RuntimeDir,
             Binary = settings.Qemu.Binary,
-            StartPatience = settings.Qemu.StartTimeout,
+            StartTimeout = settings.Qemu.StartTimeout,
         },
         Libvirt = new LibvirtOptions { Uri = settings.Libvirt.Uri, StateDirectory = Path.Combine(settings.StateDir, "libvirt") },
         Proxmox = new ProxmoxOptions { Directory = settings.Proxmox.ConfigDir, Qm = settings.Proxmox.Qm, Pvecm = settings.Proxmox.Pvecm },

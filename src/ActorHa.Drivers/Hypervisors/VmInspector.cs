@@ -70,7 +70,8 @@ internal sealed class VmInspector(
         _wanted[vm] = () => Lacks(backend, vm, definition);
         try
         {
-            return await _looks.GetOrAdd(vm, _ => new SingleFlightWorker<string>(() => _wanted[vm]())).Ask().WaitAsync(timeout, cancel);
+            return await _looks.GetOrAdd(vm, _ => new SingleFlightWorker<string>(() => _wanted[vm]())).RunAsync()
+                .WaitAsync(timeout, cancel);
         }
         catch (TimeoutException)
         {

@@ -6,7 +6,7 @@ namespace ActorHa.Drivers.Storage;
 /// <summary>Finds out what a file or a block device is, whatever its name.</summary>
 internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
 {
-    private readonly DeviceStack _stack = new(system);
+    private readonly BlockDeviceStack _stack = new(system);
 
     public DiskFacts Check(VmStorageParts vm, DiskFacts facts)
     {
@@ -31,7 +31,7 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
     public DiskIdentity? Of(string path) => system.Resolve(path) is { } real ? Of(path, real) : null;
 
     /// <summary>DRBD's devices are judged by their resources, and the other two hold no data.</summary>
-    private static bool NeedsIdentity(string real) => !DeviceStack.IsDrbdNode(real) && real is not ("/dev/null" or "/dev/zero");
+    private static bool NeedsIdentity(string real) => !BlockDeviceStack.IsDrbdNode(real) && real is not ("/dev/null" or "/dev/zero");
 
     private static bool IsDevice(string real) =>
         real.StartsWith("/dev/", StringComparison.Ordinal) && !real.StartsWith("/dev/shm/", StringComparison.Ordinal);
@@ -40,7 +40,7 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
     {
         if (system.DeviceOf(real) is { } device) return OfDevice(device) is { } id ? new(path, PlainText.Short(id), IsExact: true) : null;
         if (IsDevice(real) || Mount.Of(system, real) is not { } mount) return null;
-        if (mount.IsLocal) return FileOwner.Identify(real) is { } file ? new(path, file, IsExact: true) : null;
+        if (mount.IsLocal) return RootSquashFileAccess.Identify(real) is { } file ? new(path, file, IsExact: true) : null;
         // Two hosts may reach one server by different addresses.
         var source = mount["addr"] is { } server && mount.Type is "nfs" or "nfs4"
             ? $"{server}:{mount.Source[(mount.Source.IndexOf(':', mount.Source.IndexOf(']') + 1) + 1)..]}"
@@ -53,7 +53,8 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
     /// </summary>
     private DiskDoubt? DoubtByStack(string disk, string real)
     {
-        if (system.DeviceOf(real) is { } device) return DeviceStack.IsDrbd(device) ? null : _stack.DoubtAbout(disk, _stack.PartsOf(device));
+        if (system.DeviceOf(real) is { } device)
+            return BlockDeviceStack.IsDrbd(device) ? null : _stack.DoubtAbout(disk, _stack.PartsOf(device));
         return !IsDevice(real) && Mount.Of(system, real) is { } mount ? _stack.DoubtAbout(disk, mount) : null;
     }
 

@@ -21,14 +21,14 @@ internal sealed record StorageObstacle(string Why, bool IsTemporary);
 /// </summary>
 internal sealed class HostStorage
 {
-    public const string Silent = "its storage does not answer";
+    public const string NoAnswerMessage = "its storage does not answer";
 
     /// <summary>Longer than any program that a kind runs.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(40);
 
     private readonly IStorageKind[] _kinds;
     private readonly Action<string> _log;
-    private readonly AnswerCache<bool> _evicted;
+    private readonly ExpiringCache<bool> _evicted;
 
     /// <summary>For each VM, the newest step of a start or a stop, and the newest look.</summary>
     private readonly ConcurrentDictionary<VmName, Task> _steps = new();
@@ -57,7 +57,7 @@ internal sealed class HostStorage
     /// <summary>See <see cref="IUsesStorage.LookAtDisksAsync"/>. While an earlier look hangs, no other begins.</summary>
     public async Task<DiskFacts> LookAsync(VmName vm, Func<VmStorageParts> disks, CancellationToken cancel)
     {
-        if (_looks.GetValueOrDefault(vm) is { IsCompleted: false }) throw new StorageTimeoutException(Silent);
+        if (_looks.GetValueOrDefault(vm) is { IsCompleted: false }) throw new StorageTimeoutException(NoAnswerMessage);
         return await WithinAsync(_looks[vm] = OnThread(Look), cancel);
 
         DiskFacts Look()
@@ -126,14 +126,14 @@ internal sealed class HostStorage
         }
         catch (TimeoutException)
         {
-            throw new StorageTimeoutException(Silent);
+            throw new StorageTimeoutException(NoAnswerMessage);
         }
     }
 
     /// <summary>Runs a step on its own thread. A step that hangs may still take effect, so no later one may overtake it.</summary>
     private Task<T> StepAsync<T>(VmName vm, Func<T> step, CancellationToken cancel)
     {
-        if (_steps.GetValueOrDefault(vm) is { IsCompleted: false }) throw new StorageTimeoutException(Silent);
+        if (_steps.GetValueOrDefault(vm) is { IsCompleted: false }) throw new StorageTimeoutException(NoAnswerMessage);
         var work = OnThread(step);
         _steps[vm] = work;
         return WithinAsync(work, cancel);

@@ -29,7 +29,7 @@ internal class StorageSystem
     public virtual bool IsEmptyFolder(string path) => Directory.Exists(path) && !Directory.EnumerateFileSystemEntries(path).Any();
 
     /// <summary>A path without symbolic links; null if there is no such file.</summary>
-    public virtual string? Resolve(string path) => FileOwner.Resolve(path);
+    public virtual string? Resolve(string path) => RootSquashFileAccess.Resolve(path);
 
     /// <summary>The name of the block device at a path, as in /sys/class/block; null if it is none.</summary>
     public string? DeviceOf(string path) =>
@@ -49,7 +49,7 @@ internal class StorageSystem
     /// <exception cref="IOException">The program is not installed, or has timed out.</exception>
     public virtual ProgramResult Run(TimeSpan timeout, string[] words, params (string Name, string Value)[] variables)
     {
-        var program = Programs.OnPath(words[0]) ?? throw new IOException($"{words[0]} is not installed");
+        var program = ProgramLocator.OnPath(words[0]) ?? throw new IOException($"{words[0]} is not installed");
         var runner = new ProcessRunner(timeout) { MaxOutputBytes = MaxOutput, MaxErrorBytes = MaxOutput, KillsProcessTree = true };
         try
         {

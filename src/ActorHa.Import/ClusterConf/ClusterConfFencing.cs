@@ -20,28 +20,28 @@ internal sealed class ClusterConfFencing
         ["fence_mcdata"] = "it only cuts off storage access; the host keeps running",
     };
 
-    private readonly SourceFile _file;
+    private readonly ImportFile _file;
     private readonly ImportReport _report;
-    private readonly Draft _draft;
+    private readonly ClusterDraft _draft;
     private readonly FenceDeviceImport _drivers;
     private readonly Dictionary<string, XElement> _devices = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _made = new(StringComparer.Ordinal);
-    private readonly NewNames _names = new("device");
+    private readonly UniqueNameGenerator _names = new("device");
 
     /// <summary>Devices that more than one host names.</summary>
     private readonly HashSet<string> _shared;
 
-    public ClusterConfFencing(SourceFile file, XElement cluster, ImportReport report, SecretFiles secrets, Draft draft)
+    public ClusterConfFencing(ImportFile file, XElement cluster, ImportReport report, ImportedSecretFiles secrets, ClusterDraft draft)
     {
         (_file, _report, _draft) = (file, report, draft);
         _drivers = new FenceDeviceImport(report, secrets);
         foreach (var device in cluster.One("fencedevices").All("fencedevice"))
-            if (device.Said("name") is not { } name)
+            if (device.AttributeText("name") is not { } name)
                 report.LeftOut(device.At(file), "a fence device without a name: no host can refer to it");
             else if (!_devices.TryAdd(name, device))
                 report.LeftOut(device.At(file), $"a second fence device {name}: the first one was used");
         _shared = cluster.One("clusternodes").All("clusternode")
-            .SelectMany(n => n.One("fence").All("method").SelectMany(m => m.All("device")).Select(d => d.Said("name")).Distinct())
+            .SelectMany(n => n.One("fence").All("method").SelectMany(m => m.All("device")).Select(d => d.AttributeText("name")).Distinct())
             .CountBy(n => n ?? "").Where(n => n.Value > 1).Select(n => n.Key).ToHashSet(StringComparer.Ordinal);
     }
 
@@ -62,16 +62,16 @@ internal sealed class ClusterConfFencing
     private PlugDraft? Plug(XElement device, HostDraft host)
     {
         var at = device.At(_file);
-        if ((device.Said("action") ?? device.Said("option")) == "on") return null;
-        if (device.Said("name") is not { } name || !_devices.TryGetValue(name, out var declared))
+        if ((device.AttributeText("action") ?? device.AttributeText("option")) == "on") return null;
+        if (device.AttributeText("name") is not { } name || !_devices.TryGetValue(name, out var declared))
         {
             // The missing device may feed a second power supply. If it were left out, a running host could be taken to be off.
-            var called = device.Said("name") ?? "a device without a name";
+            var called = device.AttributeText("name") ?? "a device without a name";
             _report.Unsafe(at, $"{host.Name} is fenced by {called}, which <fencedevices> does not have: name it, or take that level out");
             return new(null, PlugOf(device));
         }
-        var agent = Path.GetFileName(declared.Said("agent") ?? "");
-        if ((Powerless.GetValueOrDefault(agent) ?? PowerlessAgents.WhyNot(agent)) is { } why)
+        var agent = Path.GetFileName(declared.AttributeText("agent") ?? "");
+        if ((Powerless.GetValueOrDefault(agent) ?? NonPowerFenceAgents.WhyNot(agent)) is { } why)
         {
             _report.Unsafe(at, $"{name} ({agent}) is left out of the fencing of {host.Name}: {why}");
             return null;
@@ -91,7 +91,7 @@ internal sealed class ClusterConfFencing
         return new(known, PlugOf(device) ?? PlugOf(declared) ?? FenceDeviceImport.OnlyPlug(agent));
     }
 
-    private static string? PlugOf(XElement device) => Plugs.Select(device.Said).FirstOrDefault(p => p is not null);
+    private static string? PlugOf(XElement device) => Plugs.Select(device.AttributeText).FirstOrDefault(p => p is not null);
 
     /// <summary>The fence agent's options, under the names that current fence agents use.</summary>
     private static Dictionary<string, string> OptionsOf(XElement device) => device.Attributes()

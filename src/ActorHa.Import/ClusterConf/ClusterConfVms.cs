@@ -6,7 +6,7 @@ namespace ActorHa.Import;
 /// <summary>
 /// Imports rgmanager's VMs of Proxmox VE (<c>pvevm</c>) and libvirt (<c>vm</c>). Other resources are reported as left out.
 /// </summary>
-internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft draft)
+internal sealed class ClusterConfVms(ImportFile file, ImportReport report, ClusterDraft draft)
 {
     /// <summary>The attributes of a resource that are not imported, each with the reason for the report.</summary>
     private static readonly Dictionary<string, string> NotHere = new(StringComparer.Ordinal)
@@ -29,7 +29,8 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
             var vms = element.DescendantsAndSelf().Where(IsVm).ToList();
             foreach (var vm in vms) ReadVm(vm, element, shared, domains);
             if (vms.Count == 0)
-                report.LeftOut(element.At(file), $"<{element.Name.LocalName}> {element.Said("name")}: ActorHa runs virtual machines only");
+                report.LeftOut(
+                    element.At(file), $"<{element.Name.LocalName}> {element.AttributeText("name")}: ActorHa runs virtual machines only");
         }
     }
 
@@ -37,10 +38,10 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
     private void ReadVm(XElement vm, XElement service, Dictionary<string, XElement> shared, FailoverDomains domains)
     {
         var at = vm.At(file);
-        var source = vm.Said("ref") is { } key ? shared.GetValueOrDefault($"{vm.Name.LocalName} {key}") : null;
-        string? Of(string attribute) => vm.Said(attribute) ?? source.Said(attribute) ?? service.Said(attribute);
+        var source = vm.AttributeText("ref") is { } key ? shared.GetValueOrDefault($"{vm.Name.LocalName} {key}") : null;
+        string? Of(string attribute) => vm.AttributeText(attribute) ?? source.AttributeText(attribute) ?? service.AttributeText(attribute);
         var isProxmox = vm.Name.LocalName == "pvevm";
-        var id = isProxmox ? vm.Said("vmid") ?? vm.Said("ref") : vm.Said("name") ?? vm.Said("ref");
+        var id = isProxmox ? vm.AttributeText("vmid") ?? vm.AttributeText("ref") : vm.AttributeText("name") ?? vm.AttributeText("ref");
         if (id is null)
         {
             report.LeftOut(at, $"<{vm.Name.LocalName}> without {(isProxmox ? "vmid" : "name")}");
@@ -96,8 +97,9 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
     private void Restarts(VmDraft vm, Origin at, Func<string, string?> said)
     {
         // In rgmanager, 0 means unlimited restarts. ActorHa has no such setting, and uses its default.
-        vm.MaxRestarts = Numbers.Whole(said("max_restarts"), 1, 1000);
-        if (Numbers.Whole(said("restart_expire_time"), 1, 30 * 24 * 3600) is { } seconds) vm.SteadyAfter = TimeSpan.FromSeconds(seconds);
+        vm.MaxRestarts = NumberParser.Whole(said("max_restarts"), 1, 1000);
+        if (NumberParser.Whole(said("restart_expire_time"), 1, 30 * 24 * 3600) is { } seconds)
+            vm.SteadyAfter = TimeSpan.FromSeconds(seconds);
         switch (said("recovery"))
         {
             case "relocate":
@@ -112,5 +114,5 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
 
     private static bool IsVm(XElement element) => element.Name.LocalName is "pvevm" or "vm";
 
-    private static string KeyOf(XElement vm) => $"{vm.Name.LocalName} {vm.Said("vmid") ?? vm.Said("name")}";
+    private static string KeyOf(XElement vm) => $"{vm.Name.LocalName} {vm.AttributeText("vmid") ?? vm.AttributeText("name")}";
 }

@@ -10,13 +10,13 @@ internal sealed class FailoverDomains
     /// <summary>Members without a number come last.</summary>
     private const int NoPriority = int.MaxValue;
 
-    private readonly Dictionary<string, Placement> _domains = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, PlacementDraft> _domains = new(StringComparer.Ordinal);
 
-    public FailoverDomains(SourceFile file, XElement manager, Draft draft, ImportReport report)
+    public FailoverDomains(ImportFile file, XElement manager, ClusterDraft draft, ImportReport report)
     {
         foreach (var domain in manager.One("failoverdomains").All("failoverdomain"))
         {
-            if (domain.Said("name") is not { } name) continue;
+            if (domain.AttributeText("name") is not { } name) continue;
             var at = domain.At(file);
             if (!_domains.TryAdd(name, Read(file, domain, draft, report)))
             {
@@ -30,28 +30,29 @@ internal sealed class FailoverDomains
     }
 
     /// <summary>The placement that a domain means; null where there is no such domain.</summary>
-    public Placement? Find(string name) => _domains.GetValueOrDefault(name);
+    public PlacementDraft? Find(string name) => _domains.GetValueOrDefault(name);
 
-    private static Placement Read(SourceFile file, XElement domain, Draft draft, ImportReport report)
+    private static PlacementDraft Read(ImportFile file, XElement domain, ClusterDraft draft, ImportReport report)
     {
         var members = new List<(string Host, int Priority)>();
         foreach (var node in domain.All("failoverdomainnode"))
-            if (node.Said("name") is not { } name || draft.FindHost(name) is not { } host)
-                report.LeftOut(node.At(file), $"{node.Said("name") ?? "a host without a name"}, which is not a host of this cluster");
+            if (node.AttributeText("name") is not { } name || draft.FindHost(name) is not { } host)
+                report.LeftOut(
+                    node.At(file), $"{node.AttributeText("name") ?? "a host without a name"}, which is not a host of this cluster");
             else if (members.TrueForAll(m => m.Host != host.Name))
-                members.Add((host.Name, Numbers.Whole(node.Said("priority")) ?? NoPriority));
+                members.Add((host.Name, NumberParser.Whole(node.AttributeText("priority")) ?? NoPriority));
         // The lowest number is preferred. Without "ordered", rgmanager ignores the numbers, so the file's order is kept.
         IEnumerable<string> hosts = Is(domain,
             "ordered") ? members.OrderBy(m => m.Priority).Select(m => m.Host) : members.Select(m => m.Host);
         var preferred = hosts.ToList();
-        return Is(domain, "restricted") ? Placement.Only(preferred) : Placement.Rather(preferred, draft);
+        return Is(domain, "restricted") ? PlacementDraft.Only(preferred) : PlacementDraft.Preferring(preferred, draft);
     }
 
-    private static string Describe(Placement placement)
+    private static string Describe(PlacementDraft placement)
     {
         if (placement.Hosts is not { Count: > 0 } hosts) return placement.Hosts is null ? "no remaining host" : "any host";
         return placement.Failover ? string.Join(", then ", hosts) : $"only {hosts[0]}";
     }
 
-    private static bool Is(XElement domain, string attribute) => domain.Said(attribute) is "1" or "yes" or "true" or "on";
+    private static bool Is(XElement domain, string attribute) => domain.AttributeText(attribute) is "1" or "yes" or "true" or "on";
 }

@@ -8,7 +8,7 @@ namespace ActorHa.Import;
 /// <summary>
 /// Converts a fence agent and its options to a device. The Intel Modular Server gets ActorHa's own driver; others keep their agent.
 /// </summary>
-internal sealed partial class FenceDeviceImport(ImportReport report, SecretFiles secrets)
+internal sealed partial class FenceDeviceImport(ImportReport report, ImportedSecretFiles secrets)
 {
     private const string Chassis = "fence_intelmodular";
 
@@ -84,7 +84,7 @@ internal sealed partial class FenceDeviceImport(ImportReport report, SecretFiles
         foreach (var (option, value) in options.OrderBy(o => o.Key, StringComparer.Ordinal))
         {
             if (option.EndsWith("_script", StringComparison.Ordinal)) left.Add($"{option} (ActorHa reads passwords from files)");
-            else if (ReservedOptions.WhyNot(option) is { } why) left.Add($"{option} ({why})");
+            else if (ReservedFenceAgentOptions.WhyNot(option) is { } why) left.Add($"{option} ({why})");
             else if (!OptionName().IsMatch(option)) left.Add($"{option} (not a valid option name)");
             else if (value.Length == 0) left.Add($"{option} (it is empty)");
             else if (IsSecret(option)) Keep(device, option, value, at);
@@ -93,7 +93,7 @@ internal sealed partial class FenceDeviceImport(ImportReport report, SecretFiles
         // Nearly every device needs a password. If the source has none, it came from a script or was forgotten.
         if (device.Secrets.Count == 0) Keep(device, "password", null, at);
         if (left.Count > 0) report.LeftOut(at, $"of {device.Name}: {string.Join(", ", left)}");
-        var judgement = BelievedAgents.Of(agent);
+        var judgement = TrustedFenceAgents.Of(agent);
         if (judgement.Believed) report.TakenOver(at, $"the fence device {device.Name}, by its agent {agent}");
         else
         {

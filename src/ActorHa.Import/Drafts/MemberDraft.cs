@@ -21,9 +21,9 @@ internal sealed record MemberDraft(string Name, IPAddress? Address, bool IsWitne
     /// The placeholder for the member's address. It is the same everywhere and is part of no other placeholder, so that one search and
     /// replace fills it in.
     /// </summary>
-    public string AddressToFillIn => Name.StartsWith(DraftPrinter.FillIn, StringComparison.Ordinal)
+    public string AddressToFillIn => Name.StartsWith(ClusterDraftPrinter.FillIn, StringComparison.Ordinal)
         ? Name.Replace("HOST", "ADDRESS", StringComparison.Ordinal)
-        : $"{DraftPrinter.FillIn}_{Name.Replace('-', '_').ToUpperInvariant()}_ADDRESS";
+        : $"{ClusterDraftPrinter.FillIn}_{Name.Replace('-', '_').ToUpperInvariant()}_ADDRESS";
 
     /// <summary>Parses an IP address. Returns null for a host name, and for an ambiguous form such as 010.0.0.1.</summary>
     public static IPAddress? AddressIn(string? text)

@@ -17,39 +17,41 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
     /// <exception cref="HoconException">The guest cannot be added.</exception>
     public List<string> Check(ListedGuestDto guest, GuestFilesDto source)
     {
-        var kind = ProxmoxKind.Of(guest.Driver);
+        var kind = ProxmoxGuestKind.Of(guest.Driver);
         var home = Path.Combine(_folder.FullName, kind is not null ? "pve" : $"{_files.Count}") + Path.DirectorySeparatorChar;
         _files[guest] = [];
         foreach (var (name, text) in source.Files)
         {
             var path = Path.GetFullPath(name, home);
-            if (!path.StartsWith(home, StringComparison.Ordinal)) throw Refusal.Of(name, "a path outside its folder", "a file's name");
+            if (!path.StartsWith(home, StringComparison.Ordinal)) throw ImportError.Of(name, "a path outside its folder", "a file's name");
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             File.WriteAllText(path, text);
             _files[guest].Add(path);
         }
 
         if (kind is not null) CheckProxmox(guest, kind.ResourceOf(guest.Id));
-        var (report, secrets) = (new ImportReport(), new SecretFiles(null));
-        if (Read([guest], report, secrets).Vms is not [var vm, ..]) throw Refusal.Of(guest.Id, report.Findings[^1].Text, "a QEMU guest");
-        if (kind == ProxmoxKind.Vm) CheckSize(guest, vm);
-        var warnings = report.Findings.Where(finding => finding.Fate == Fate.Unsafe).Select(finding => finding.Text);
+        var (report, secrets) = (new ImportReport(), new ImportedSecretFiles(null));
+        if (Read([guest], report, secrets).Vms is not [var vm, ..])
+            throw ImportError.Of(guest.Id, report.Findings[^1].Text, "a QEMU guest");
+        if (kind == ProxmoxGuestKind.Vm) CheckSize(guest, vm);
+        var warnings = report.Findings.Where(finding => finding.Fate == ImportFindingKind.Unsafe).Select(finding => finding.Text);
         return [.. warnings, .. secrets.Count > 0 ? [$"{guest.Name}: passwords in its definition are left out"] : Array.Empty<string>()];
     }
 
     /// <summary>The entries for checked guests, and the names that they get.</summary>
     public (string Text, Dictionary<ListedGuestDto, string> Names) Entries(IReadOnlyList<ListedGuestDto> guests)
     {
-        var draft = Read(guests, new ImportReport(), new SecretFiles(null));
+        var draft = Read(guests, new ImportReport(), new ImportedSecretFiles(null));
         var vms = draft.Vms.ToDictionary(vm => (vm.Driver, vm.Source));
         foreach (var guest in guests)
             if (vms[(guest.Driver, guest.Id)] is { Placement.Hosts: null } bound) bound.Placement = new([guest.Host!], false);
-        return (new DraftPrinter("").PrintVmKeys(draft), guests.ToDictionary(guest => guest, guest => vms[(guest.Driver, guest.Id)].Name));
+        return (new ClusterDraftPrinter("")
+            .PrintVmKeys(draft), guests.ToDictionary(guest => guest, guest => vms[(guest.Driver, guest.Id)].Name));
     }
 
-    /// <summary>See <see cref="Draft.HasClearableMmp"/>.</summary>
+    /// <summary>See <see cref="ClusterDraft.HasClearableMmp"/>.</summary>
     public bool HasClearableMmp(IReadOnlyList<ListedGuestDto> guests) =>
-        Read(guests, new ImportReport(), new SecretFiles(null)).HasClearableMmp;
+        Read(guests, new ImportReport(), new ImportedSecretFiles(null)).HasClearableMmp;
 
     public void Dispose() => _folder.Delete(recursive: true);
 
@@ -58,26 +60,27 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
     {
         var most = config.Hosts.Values.Max(host => host.MemoryMb);
         if (vm.MemoryMb > most)
-            throw Refusal.Of(guest.Id, $"{vm.MemoryMb} MiB", $"at most {most} MiB", "no host has more, so it could never start");
+            throw ImportError.Of(guest.Id, $"{vm.MemoryMb} MiB", $"at most {most} MiB", "no host has more, so it could never start");
     }
 
     private void CheckProxmox(ListedGuestDto guest, string resource)
     {
         var own = new ProxmoxFiles(_files[guest]);
-        if (new ProxmoxConfig(SourceFile.Read(own.Vms[0].Path), new ImportReport())["lock"] is { } held)
-            throw Refusal.Of(guest.Id, $"the lock {held}", "none", "wait until its task has ended");
-        if (own.Ha.SelectMany(path => SectionConfig.Read(SourceFile.Read(path))).Any(entry => $"{entry.Kind}:{entry.Id}" == resource))
-            throw Refusal.Of(guest.Id, "a resource of Proxmox's HA", "none", $"run ha-manager remove {resource}");
+        if (new ImportedProxmoxGuest(ImportFile.Read(own.Vms[0].Path), new ImportReport())["lock"] is { } held)
+            throw ImportError.Of(guest.Id, $"the lock {held}", "none", "wait until its task has ended");
+        if (own.Ha.SelectMany(path => ProxmoxSectionReader.Read(ImportFile.Read(path)))
+            .Any(entry => $"{entry.Kind}:{entry.Id}" == resource))
+            throw ImportError.Of(guest.Id, "a resource of Proxmox's HA", "none", $"run ha-manager remove {resource}");
     }
 
-    private Draft Read(IReadOnlyList<ListedGuestDto> guests, ImportReport report, SecretFiles secrets)
+    private ClusterDraft Read(IReadOnlyList<ListedGuestDto> guests, ImportReport report, ImportedSecretFiles secrets)
     {
-        var (draft, reader) = (new Draft(), new SourceReader());
+        var (draft, reader) = (new ClusterDraft(), new ImportFileReader());
         foreach (var host in config.Hosts.Keys) draft.AddHost(host.Value, new("", 1, 1));
         foreach (var vm in config.Vms.Keys) draft.VmNames.For(vm.Value);
         var paths = guests.SelectMany(guest => _files[guest].Select(path => (guest.Driver, path))).Distinct()
             .ToLookup(p => p.Driver, p => p.path);
-        if (ProxmoxKind.All.SelectMany(kind => paths[kind.Driver]).Distinct().ToList() is [_, ..] ofProxmox)
+        if (ProxmoxGuestKind.All.SelectMany(kind => paths[kind.Driver]).Distinct().ToList() is [_, ..] ofProxmox)
             new ProxmoxImport(reader, report, draft).Read(new ProxmoxFiles(ofProxmox));
         var domains = new LibvirtImport(report, secrets, draft);
         foreach (var path in paths["libvirt"]) domains.Read(reader.Read(path));

@@ -12,17 +12,17 @@ internal static class LibvirtFolder
     private static readonly string Own = Path.Combine("etc", "libvirt", "qemu");
 
     /// <summary>The XML files in a folder, or the path itself if it is a file.</summary>
-    public static IEnumerable<string> Definitions(string path) => Directory.Exists(path) ? SourceFolder.Files(path, "*.xml") : [path];
+    public static IEnumerable<string> Definitions(string path) => Directory.Exists(path) ? ImportFolder.Files(path, "*.xml") : [path];
 
     /// <summary>Whether the domain of one of a host's own definitions runs there.</summary>
-    public static bool IsRunning(Host host, string file) =>
+    public static bool IsRunning(LocalMachine host, string file) =>
         File.Exists(host.At($"/run/libvirt/qemu/{Path.GetFileNameWithoutExtension(file)}.pid"));
 
     /// <summary>Whether a file lies where libvirt keeps its definitions.</summary>
-    public static bool Has(SourceFile file) => FolderOf(file) is not null;
+    public static bool Has(ImportFile file) => FolderOf(file) is not null;
 
     /// <summary>Reports a domain's autostart and its saved memory.</summary>
-    public static void Look(SourceFile file, string name, string vm, Origin at, ImportReport report)
+    public static void Look(ImportFile file, string name, string vm, Origin at, ImportReport report)
     {
         // A name with a slash would lead out of the folder.
         if (FolderOf(file) is not { } folder || Path.GetFileName(name) != name) return;
@@ -33,7 +33,7 @@ internal static class LibvirtFolder
                 $"{vm}: its memory was saved on this host and would be lost: start it once more, or virsh managedsave-remove {name}");
     }
 
-    private static string? FolderOf(SourceFile file)
+    private static string? FolderOf(ImportFile file)
     {
         var folder = Path.GetDirectoryName(Path.GetFullPath(file.Name));
         return folder?.EndsWith(Path.DirectorySeparatorChar + Own, StringComparison.Ordinal) == true ? folder : null;

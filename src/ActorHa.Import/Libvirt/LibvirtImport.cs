@@ -5,7 +5,7 @@ using ActorHa.Hocon;
 namespace ActorHa.Import;
 
 /// <summary>Imports libvirt domains from the output of <c>virsh dumpxml --inactive</c>, or from /etc/libvirt/qemu.</summary>
-internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Draft draft)
+internal sealed class LibvirtImport(ImportReport report, ImportedSecretFiles secrets, ClusterDraft draft)
 {
     private const string Expected = "<domain>, as virsh dumpxml --inactive NAME writes it";
     private readonly Dictionary<string, (Origin At, string? Uuid)> _met = new(StringComparer.Ordinal);
@@ -13,22 +13,22 @@ internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Dr
 
     /// <summary>Reads all domains of one file.</summary>
     /// <exception cref="HoconException">The file holds something other than domains.</exception>
-    public void Read(SourceFile file)
+    public void Read(ImportFile file)
     {
-        var elements = XmlSource.Elements(file);
-        if (elements.Count == 0) throw Refusal.Of(file.Start, "text that is not XML", Expected);
+        var elements = ImportXml.Elements(file);
+        if (elements.Count == 0) throw ImportError.Of(file.Start, "text that is not XML", Expected);
         foreach (var element in elements)
         {
-            if (element.Name.LocalName != "domain") throw XmlSource.Unexpected(file, element, Expected);
+            if (element.Name.LocalName != "domain") throw ImportXml.Unexpected(file, element, Expected);
             ReadDomain(file, element);
         }
     }
 
-    private void ReadDomain(SourceFile file, XElement domain)
+    private void ReadDomain(ImportFile file, XElement domain)
     {
         var at = domain.At(file);
-        if (domain.One("name").Text() is not { } name) throw Refusal.Of(at, "a domain without a name", "<name> in <domain>");
-        if (domain.Said("type") is { } type and not ("kvm" or "qemu"))
+        if (domain.One("name").Text() is not { } name) throw ImportError.Of(at, "a domain without a name", "<name> in <domain>");
+        if (domain.AttributeText("type") is { } type and not ("kvm" or "qemu"))
         {
             report.LeftOut(at, $"{name}: a domain of the type {type}; only those of QEMU (kvm, qemu) are run");
             return;
@@ -57,11 +57,11 @@ internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Dr
                 $"the domain {name} is called {vm.Name} here. If it runs as {name} when you apply, it is started a second time: "
                 + $"shut it down first, run virsh domrename {ShellQuoted(name)} {vm.Name}, and import it again");
         vm.Notes.Clear();
-        var ties = new DomainTies(file, domain);
+        var ties = new DomainHostDependencies(file, domain);
         if (ties.Needs.Count > 0) vm.Notes.Add($"Each of its hosts needs {string.Join(", ", ties.Needs)}.");
         report.TakenOver(at,
             $"the virtual machine {vm.Name}{(ties.Needs.Count > 0 ? $"; each of its hosts needs {string.Join(", ", ties.Needs)}" : "")}");
-        foreach (var (place, text) in ties.Dangers) report.Unsafe(place, $"{vm.Name}: {text}");
+        foreach (var (place, text) in ties.Warnings) report.Unsafe(place, $"{vm.Name}: {text}");
         Bind(vm, ties);
         if (domain.Attribute("id") is { } id)
             report.Changed(id.At(file),
@@ -76,21 +76,21 @@ internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Dr
     private static string ShellQuoted(string name) => $"'{name.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     /// <summary>Turns failover off for a domain that depends on its host's hardware.</summary>
-    private static void Bind(VmDraft vm, DomainTies ties)
+    private static void Bind(VmDraft vm, DomainHostDependencies ties)
     {
-        if (ties.Bonds.Count == 0) return;
-        vm.Notes.Add($"It is bound to one host: {string.Join(", ", ties.Bonds)}.");
+        if (ties.HostBindings.Count == 0) return;
+        vm.Notes.Add($"It is bound to one host: {string.Join(", ", ties.HostBindings)}.");
         var home = vm.Placement.Hosts is { Count: > 0 } hosts ? hosts.Take(1).ToList() : null;
         vm.Placement = new(home, false);
     }
 
     /// <summary>Sets the VM's definition, and the memory that the configuration's parser finds in it.</summary>
-    private void Define(SourceFile file, XElement domain, VmDraft vm)
+    private void Define(ImportFile file, XElement domain, VmDraft vm)
     {
         var memory = domain.One("memory") ?? domain;
-        vm.Definition = new DomainText(file, vm.Name, report, secrets).Of(domain);
-        if (LibvirtDomain.Read(vm.Definition, out var why) is not { } read) throw Refusal.Of(domain.At(file), why, Expected);
-        if (read.MemoryMb == 0) throw Refusal.Of(memory.At(file), "a domain without memory", "<memory unit='KiB'>4194304</memory>");
+        vm.Definition = new DomainSecretRemover(file, vm.Name, report, secrets).Of(domain);
+        if (LibvirtDomain.Read(vm.Definition, out var why) is not { } read) throw ImportError.Of(domain.At(file), why, Expected);
+        if (read.MemoryMb == 0) throw ImportError.Of(memory.At(file), "a domain without memory", "<memory unit='KiB'>4194304</memory>");
         vm.MemoryMb = read.MemoryMb;
         if (domain.One("maxMemory") is { } most)
             report.Changed(most.At(file),

@@ -12,7 +12,7 @@ internal sealed class CorosyncConf
 {
     private readonly Dictionary<string, CorosyncNode> _members = new(StringComparer.Ordinal);
 
-    public CorosyncConf(SourceFile file)
+    public CorosyncConf(ImportFile file)
     {
         var read = new CorosyncFile(file.Text);
         (Name, NameAt, NeedsBothNodes) = (read.Name, new(file.Name, read.NameLine, 1), read.NeedsBothNodes);

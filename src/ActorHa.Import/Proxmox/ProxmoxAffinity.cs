@@ -13,15 +13,15 @@ internal sealed class ProxmoxAffinity(ImportReport report)
     /// <summary>Leaving rules out may bring further conflicts to light. After so many rounds all are left out.</summary>
     private const int MaxRounds = 8;
 
-    private readonly List<SectionEntry> _entries = [];
+    private readonly List<ProxmoxSectionEntry> _entries = [];
 
     /// <summary>Notes a rule, until all VMs are known.</summary>
-    public void Add(SectionEntry rule) => _entries.Add(rule);
+    public void Add(ProxmoxSectionEntry rule) => _entries.Add(rule);
 
     /// <summary>Writes the rules into the VMs.</summary>
-    public void Apply(Draft draft)
+    public void Apply(ClusterDraft draft)
     {
-        var vms = ProxmoxKind.All.SelectMany(kind => draft.VmsOf(kind.Driver).Select(vm => (kind.ResourceOf(vm.Key), vm.Value)))
+        var vms = ProxmoxGuestKind.All.SelectMany(kind => draft.VmsOf(kind.Driver).Select(vm => (kind.ResourceOf(vm.Key), vm.Value)))
             .ToDictionary();
         var rules = _entries.Select(entry => Read(entry, vms, draft)).OfType<Rule>().ToList();
         for (var round = 1; Conflicts(rules, draft) is { Count: > 0 } conflicts; round++)
@@ -34,12 +34,12 @@ internal sealed class ProxmoxAffinity(ImportReport report)
         }
     }
 
-    private Rule? Read(SectionEntry entry, Dictionary<string, VmDraft> known, Draft draft)
+    private Rule? Read(ProxmoxSectionEntry entry, Dictionary<string, VmDraft> known, ClusterDraft draft)
     {
         var affinity = entry.Keys.GetValueOrDefault("affinity");
         if (affinity is not ("positive" or "negative")) return LeaveOut(entry, "its affinity is neither positive nor negative");
         var vms = new List<VmDraft>();
-        foreach (var resource in SectionConfig.Words(entry.Keys.GetValueOrDefault("resources", "")).Distinct(StringComparer.Ordinal))
+        foreach (var resource in ProxmoxSectionReader.Words(entry.Keys.GetValueOrDefault("resources", "")).Distinct(StringComparer.Ordinal))
         {
             if (known.TryGetValue(resource, out var vm)) vms.Add(vm);
             else report.LeftOut(entry.At, $"{resource} in the rule {entry.Id}, which is not an imported virtual machine");
@@ -50,13 +50,13 @@ internal sealed class ProxmoxAffinity(ImportReport report)
         return new(entry, affinity == "positive", vms);
     }
 
-    private Rule? LeaveOut(SectionEntry entry, string why)
+    private Rule? LeaveOut(ProxmoxSectionEntry entry, string why)
     {
         report.LeftOut(entry.At, $"the rule {entry.Id}: {why}");
         return null;
     }
 
-    private bool IsLeftOut(Rule rule, Dictionary<string, RuleConflict> conflicts, bool isLast)
+    private bool IsLeftOut(Rule rule, Dictionary<string, PlacementRuleConflict> conflicts, bool isLast)
     {
         var conflict = rule.Vms.Select(vm => conflicts.GetValueOrDefault(vm.Name))
             .FirstOrDefault(found => found?.Key == (rule.IsTogether ? "with" : "apart-from"));
@@ -67,7 +67,7 @@ internal sealed class ProxmoxAffinity(ImportReport report)
     }
 
     /// <summary>What <c>config check</c> would refuse, by VM. The hosts' memory is not known yet.</summary>
-    private static Dictionary<string, RuleConflict> Conflicts(List<Rule> rules, Draft draft)
+    private static Dictionary<string, PlacementRuleConflict> Conflicts(List<Rule> rules, ClusterDraft draft)
     {
         if (rules.Count == 0) return [];
         Write(rules, draft);
@@ -75,7 +75,7 @@ internal sealed class ProxmoxAffinity(ImportReport report)
         // A cluster has at least two hosts, so placeholders stand in for those that the operator still has to add.
         var names = draft.Hosts.Select(host => host.Name).Concat(Enumerable.Range(1, 2).Skip(draft.Hosts.Count).Select(n => $"host {n}"));
         var hosts = names.ToImmutableSortedDictionary(host => new MemberName(host), _ => new HostConfig(0, []));
-        return RuleConflicts.Find(vms, hosts).DistinctBy(conflict => conflict.Vm).ToDictionary(conflict => conflict.Vm.Value);
+        return PlacementRuleConflicts.Find(vms, hosts).DistinctBy(conflict => conflict.Vm).ToDictionary(conflict => conflict.Vm.Value);
 
         static VmConfig Config(VmDraft vm) =>
             new(0, 0, vm.Placement.Failover, [.. (vm.Placement.Hosts ?? []).Select(MemberName.Of)], 0, default, default, vm.Driver, "")
@@ -86,7 +86,7 @@ internal sealed class ProxmoxAffinity(ImportReport report)
     }
 
     /// <summary>A rule binds both VMs, so each names only those before it; and for "together" the first one is enough.</summary>
-    private static void Write(List<Rule> rules, Draft draft)
+    private static void Write(List<Rule> rules, ClusterDraft draft)
     {
         foreach (var vm in draft.Vms)
         {
@@ -103,5 +103,5 @@ internal sealed class ProxmoxAffinity(ImportReport report)
         }
     }
 
-    private sealed record Rule(SectionEntry Entry, bool IsTogether, List<VmDraft> Vms);
+    private sealed record Rule(ProxmoxSectionEntry Entry, bool IsTogether, List<VmDraft> Vms);
 }

@@ -22,7 +22,7 @@ internal sealed partial class ProxmoxFiles
             else if (Path.GetFileName(path) == "storage.cfg") Storages.Add(path);
             else if (Path.GetFileName(path) == "replication.cfg") Replications.Add(path);
             else if (Path.GetFileName(path) == "corosync.conf") Corosync = path;
-            else if (ProxmoxHa.Knows(path)) Ha.Add(path);
+            else if (ProxmoxHaImport.Knows(path)) Ha.Add(path);
             else AddVm(path);
         }
     }
@@ -57,7 +57,7 @@ internal sealed partial class ProxmoxFiles
         if (VmFile().Match(name) is not { Success: true } file)
         {
             const string expected = "VMID.conf, as 101.conf, corosync.conf, or a .cfg of Proxmox VE";
-            throw Refusal.Of(path, $"the name {name}", expected, "the file name is the VM ID");
+            throw ImportError.Of(path, $"the name {name}", expected, "the file name is the VM ID");
         }
         Vms.Add(new(path, file.Groups[1].Value, NodeOf(path)));
     }
@@ -78,13 +78,13 @@ internal sealed partial class ProxmoxFiles
         if (Vms.Count == before)
         {
             const string why = "without quorum, or with pve-cluster stopped, /etc/pve is empty";
-            throw Refusal.Of(path, "a folder without virtual machines", "/etc/pve, or one with files such as 101.conf", why);
+            throw ImportError.Of(path, "a folder without virtual machines", "/etc/pve, or one with files such as 101.conf", why);
         }
     }
 
     private void AddNodes(string nodes)
     {
-        foreach (var node in SourceFolder.Folders(nodes)) AddNode(node);
+        foreach (var node in ImportFolder.Folders(nodes)) AddNode(node);
     }
 
     private void AddNode(string node)
@@ -95,11 +95,11 @@ internal sealed partial class ProxmoxFiles
     }
 
     private static IEnumerable<string> GuestFolders(string node) =>
-        ProxmoxKind.All.Select(kind => Path.Combine(node, kind.Folder)).Where(Directory.Exists);
+        ProxmoxGuestKind.All.Select(kind => Path.Combine(node, kind.Folder)).Where(Directory.Exists);
 
     private void AddVms(string folder)
     {
-        foreach (var path in SourceFolder.Files(folder))
+        foreach (var path in ImportFolder.Files(folder))
             if (VmFile().Match(Path.GetFileName(path)) is { Success: true } file) Vms.Add(new(path, file.Groups[1].Value, NodeOf(path)));
     }
 
@@ -107,7 +107,7 @@ internal sealed partial class ProxmoxFiles
     private static string? NodeOf(string path)
     {
         var folder = Real(Path.GetDirectoryName(Path.GetFullPath(path))!);
-        if (ProxmoxKind.All.All(kind => kind.Folder != Path.GetFileName(folder))) return null;
+        if (ProxmoxGuestKind.All.All(kind => kind.Folder != Path.GetFileName(folder))) return null;
         var node = Real(Path.GetDirectoryName(folder)!);
         return Path.GetFileName(Path.GetDirectoryName(node)) == "nodes" ? Path.GetFileName(node) : null;
     }

@@ -7,10 +7,10 @@ namespace ActorHa.Import;
 /// <summary>
 /// Imports guests of Proxmox VE. Their configuration stays there; ActorHa stores only the ID and what it needs for placement.
 /// </summary>
-internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Draft draft)
+internal sealed class ProxmoxImport(ImportFileReader reader, ImportReport report, ClusterDraft draft)
 {
     private readonly ProxmoxStorages _storages = new();
-    private readonly ProxmoxHa _ha = new(report);
+    private readonly ProxmoxHaImport _ha = new(report);
     private readonly Dictionary<string, VmDraft> _named = draft.VmsOf("proxmox");
     private readonly Dictionary<string, string> _met = new(StringComparer.Ordinal);
     private readonly HashSet<VmDraft> _replaced = new(ReferenceEqualityComparer.Instance);
@@ -49,7 +49,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
 
     private void ReadName(string name, Origin at)
     {
-        draft.Name ??= new NewNames("cluster").For(name);
+        draft.Name ??= new UniqueNameGenerator("cluster").For(name);
         if (draft.Name != name) report.Changed(at, $"the cluster {name} is called {draft.Name}");
         else report.TakenOver(at, $"the cluster {name}");
     }
@@ -65,7 +65,8 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
     {
         var at = member?.At ?? new Origin(node, 1, 1);
         var isNew = draft.FindHost(node) is null;
-        if (isNew && draft.Hosts.Count == Draft.MostHosts) throw Refusal.Of(node, $"more than {Draft.MostHosts} nodes", "fewer");
+        if (isNew && draft.Hosts.Count == ClusterDraft.MaxHosts)
+            throw ImportError.Of(node, $"more than {ClusterDraft.MaxHosts} nodes", "fewer");
         var host = draft.FindHost(node) ?? draft.AddHost(node, at)!;
         if (member?.Address is { } address)
         {
@@ -76,7 +77,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
             report.Unsafe(
                 at,
                 $"the node {node} is called {host.Name}, and cannot start VMs under that name: member and node names must match. "
-                + $"Rename the node: {Names.Form}");
+                + $"Rename the node: {ConfigNames.Form}");
         else if (isNew && host.Name != node)
             report.Changed(at, $"the node {node} is the host {host.Name}: member names are lowercase, and both spellings match");
     }
@@ -84,7 +85,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
     private void ReadVm(ProxmoxVmFile from)
     {
         var file = reader.Read(from.Path);
-        var config = new ProxmoxConfig(file, report);
+        var config = new ImportedProxmoxGuest(file, report);
         var name = config[config.Kind.NameKey];
         if (!_met.TryAdd(from.Vmid, from.Path))
         {
@@ -108,8 +109,8 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
             report.Changed(config.AtOf(config.Kind.NameKey), $"{name} is called {vm.Name}; Proxmox VE still calls it {name}");
         report.TakenOver(file.Start,
             $"the {config.Kind.Noun} {vm.Name}, {from.Vmid} in Proxmox VE{(home is null ? "" : $", preferred host {home}")}");
-        if (home is not null && vm.Placement == Placement.Anywhere)
-            vm.Placement = Placement.Rather([home], draft);
+        if (home is not null && vm.Placement == PlacementDraft.Anywhere)
+            vm.Placement = PlacementDraft.Preferring([home], draft);
         ReadMemory(config, vm);
         _ha.Judge(config.Kind.ResourceOf(from.Vmid), vm, home, draft);
         var replication = new ProxmoxReplication(_storages, from);
@@ -121,7 +122,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         ReadState(config, from.Vmid, vm);
     }
 
-    private VmDraft NewVm(ProxmoxKind kind, string vmid, string? name)
+    private VmDraft NewVm(ProxmoxGuestKind kind, string vmid, string? name)
     {
         // If a cluster.conf has named this ID already, its placement and restart limits are kept.
         var known = _named.GetValueOrDefault(vmid);
@@ -136,7 +137,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         return vm;
     }
 
-    private static void ReadMemory(ProxmoxConfig config, VmDraft vm)
+    private static void ReadMemory(ImportedProxmoxGuest config, VmDraft vm)
     {
         var now = config["memory"] is { } memory ? Mebibytes(memory, config.AtOf("memory")) : ProxmoxVmSettings.DefaultMemoryMb;
         var next = config.PendingMemory is var (text, at) ? Mebibytes(text, at) : now;
@@ -146,20 +147,20 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
     /// <summary>Parses the full memory size. Ballooning is ignored, because the guest may ask for all of its memory back.</summary>
     private static int Mebibytes(string memory, Origin at)
     {
-        var (first, others) = ProxmoxConfig.Parts(memory);
-        var mebibytes = Numbers.Whole(first.Length > 0 ? first : others.GetValueOrDefault("current")) ?? 0;
-        return mebibytes > 0 ? mebibytes : throw Refusal.Of(at, $"memory: {memory}", "a number of MiB, as in \"memory: 4096\"");
+        var (first, others) = ImportedProxmoxGuest.Parts(memory);
+        var mebibytes = NumberParser.Whole(first.Length > 0 ? first : others.GetValueOrDefault("current")) ?? 0;
+        return mebibytes > 0 ? mebibytes : throw ImportError.Of(at, $"memory: {memory}", "a number of MiB, as in \"memory: 4096\"");
     }
 
     private void Bind(ProxmoxNodeDependencies ties, VmDraft vm, string? home)
     {
-        foreach (var (at, text) in ties.Dangers) report.Unsafe(at, $"{vm.Name}: {text}");
-        if (ties.Bonds.Count == 0) return;
-        vm.Notes.Add($"It is bound to one host: {string.Join(", ", ties.Bonds)}.");
+        foreach (var (at, text) in ties.Warnings) report.Unsafe(at, $"{vm.Name}: {text}");
+        if (ties.HostBindings.Count == 0) return;
+        vm.Notes.Add($"It is bound to one host: {string.Join(", ", ties.HostBindings)}.");
         vm.Placement = new(home is null ? null : [home], false);
     }
 
-    private void ReadStart(ProxmoxConfig config, VmDraft vm)
+    private void ReadStart(ImportedProxmoxGuest config, VmDraft vm)
     {
         report.Changed(config.AtOf("onboot"), config["onboot"] is "1"
             ? $"{vm.Name}: ActorHa starts it, not its host at boot: onboot is set to 0 while the VM is managed, and restored afterwards"
@@ -167,7 +168,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         if (config["startup"] is { } order) _startup.Read(order, config.AtOf("startup"), vm);
     }
 
-    private void ReadState(ProxmoxConfig config, string vmid, VmDraft vm)
+    private void ReadState(ImportedProxmoxGuest config, string vmid, VmDraft vm)
     {
         if (config["lock"] is "suspended")
             report.Unsafe(config.AtOf("lock"),

@@ -8,11 +8,11 @@ internal sealed class ProxmoxNodeDependencies
 {
     private readonly ProxmoxStorages _storages;
     private readonly string _vmid;
-    private readonly Draft _draft;
+    private readonly ClusterDraft _draft;
     private readonly ProxmoxReplication _replication;
 
     public ProxmoxNodeDependencies(
-        ProxmoxConfig config, ProxmoxStorages storages, string vmid, Draft draft, ProxmoxReplication replication)
+        ImportedProxmoxGuest config, ProxmoxStorages storages, string vmid, ClusterDraft draft, ProxmoxReplication replication)
     {
         (_storages, _vmid, _draft, _replication) = (storages, vmid, draft, replication);
         foreach (var (key, value, at) in config.Numbered("ide", "sata", "scsi", "virtio", "efidisk", "tpmstate")) Disk(key, value, at);
@@ -27,19 +27,19 @@ internal sealed class ProxmoxNodeDependencies
         foreach (var (key, value, at) in config.Numbered("serial", "parallel"))
             if (value.StartsWith("/dev/", StringComparison.Ordinal)) Bind(at, $"the port {value} is passed through to it ({key})");
         foreach (var (_, value, at) in config.Numbered("virtiofs"))
-            Dangers.Add((at, $"the folder {First(value, "dirid")} must be mapped on each host, with the same files"));
+            Warnings.Add((at, $"the folder {First(value, "dirid")} must be mapped on each host, with the same files"));
         foreach (var (key, _, at) in config.Named("args"))
-            Dangers.Add((at, $"it has arguments of its own for QEMU ({key}): what they name must be on each host"));
+            Warnings.Add((at, $"it has arguments of its own for QEMU ({key}): what they name must be on each host"));
         foreach (var (key, value, at) in config.Named("hookscript")) Snippet(key, value, at);
         foreach (var (key, value, at) in config.Named("cicustom"))
-            foreach (var snippet in ProxmoxConfig.Parts(value).Others.Values) Snippet(key, snippet, at);
+            foreach (var snippet in ImportedProxmoxGuest.Parts(value).Others.Values) Snippet(key, snippet, at);
     }
 
     /// <summary>The reasons why the guest cannot start on another host.</summary>
-    public List<string> Bonds { get; } = [];
+    public List<string> HostBindings { get; } = [];
 
     /// <summary>Warnings for the operator, each with its position in the source file.</summary>
-    public List<(Origin At, string Text)> Dangers { get; } = [];
+    public List<(Origin At, string Text)> Warnings { get; } = [];
 
     /// <summary>Whether a job copies any of its disks to another node.</summary>
     public bool HasReplicatedDisks { get; private set; }
@@ -59,7 +59,7 @@ internal sealed class ProxmoxNodeDependencies
 
     private void Disk(string key, string value, Origin at)
     {
-        var (first, others) = ProxmoxConfig.Parts(value);
+        var (first, others) = ImportedProxmoxGuest.Parts(value);
         var volume = first.Length > 0 ? first : others.GetValueOrDefault("file") ?? others.GetValueOrDefault("volume") ?? "";
         if (volume is "" or "none" or "cdrom") return;
         if (volume.StartsWith('/'))
@@ -67,7 +67,7 @@ internal sealed class ProxmoxNodeDependencies
             // The driver moves no VM that writes to a path which is not marked so.
             var isFree = others.GetValueOrDefault("shared") == "1" || others.GetValueOrDefault("media") == "cdrom";
             var mark = isFree ? "" : ", and the VM is not moved until the drive has shared=1";
-            Dangers.Add((at, $"{key} is {volume}: it must be the same disk on each host, also after a reboot{mark}"));
+            Warnings.Add((at, $"{key} is {volume}: it must be the same disk on each host, also after a reboot{mark}"));
             return;
         }
         var storage = volume.Split(':')[0];
@@ -79,26 +79,26 @@ internal sealed class ProxmoxNodeDependencies
             case true:
                 HasSharedDisks |= !isMedium && !isCloudInit && others.GetValueOrDefault("ro") != "1";
                 if (_storages.NodesOf(storage) is { Count: > 0 } nodes && HostsNotAmong(nodes) is { Length: > 0 } without)
-                    Dangers.Add((at, $"{key} is on {storage}, which storage.cfg does not give to {without}: it cannot start there"));
+                    Warnings.Add((at, $"{key} is on {storage}, which storage.cfg does not give to {without}: it cannot start there"));
                 if (others.GetValueOrDefault("cache") is "writeback" or "unsafe" or "writethrough")
-                    Dangers.Add((at, $"{key} has cache={others["cache"]}: after a failover the new host may read stale cached data"));
+                    Warnings.Add((at, $"{key} has cache={others["cache"]}: after a failover the new host may read stale cached data"));
                 return;
             case false when isMedium:
                 var drive = key.Split(' ')[^1];
-                Dangers.Add((at, $"{key} holds {volume}, so only one host can start it: qm set {_vmid} --{drive} none,media=cdrom"));
+                Warnings.Add((at, $"{key} holds {volume}, so only one host can start it: qm set {_vmid} --{drive} none,media=cdrom"));
                 return;
             case false when _replication.Sends(value, storage):
                 HasReplicatedDisks = true;
-                if (ProxmoxVolume.WhyNotMigrated(volume) is { } clone) Dangers.Add((at, $"{key} {clone}"));
+                if (ProxmoxVolume.WhyNotMigrated(volume) is { } clone) Warnings.Add((at, $"{key} {clone}"));
                 return;
             case false:
                 Bind(at, $"{key} is on {storage}, which is local to one host");
                 return;
             case null when _storages.IsGiven:
-                Dangers.Add((at, $"{key} is on {storage}, and storage.cfg has no {storage}: the VM cannot start on any host"));
+                Warnings.Add((at, $"{key} is on {storage}, and storage.cfg has no {storage}: the VM cannot start on any host"));
                 return;
             default:
-                Dangers.Add((at, $"{key} is on {storage}: without storage.cfg it is unknown whether that is shared"));
+                Warnings.Add((at, $"{key} is on {storage}: without storage.cfg it is unknown whether that is shared"));
                 return;
         }
     }
@@ -108,7 +108,7 @@ internal sealed class ProxmoxNodeDependencies
         // Our own hook is named only once every host has it.
         if (volume.EndsWith(":snippets/actorha-hook", StringComparison.Ordinal)) return;
         if (_storages.IsShared(volume.Split(':')[0]) == true) return;
-        Dangers.Add((at, $"the snippet {volume} ({key}) must be on each host: the VM does not start where it is missing"));
+        Warnings.Add((at, $"the snippet {volume} ({key}) must be on each host: the VM does not start where it is missing"));
     }
 
     /// <summary>The hosts that are not among a storage's nodes.</summary>
@@ -117,21 +117,21 @@ internal sealed class ProxmoxNodeDependencies
 
     private void PassedThrough(string key, string value, Origin at)
     {
-        var (first, others) = ProxmoxConfig.Parts(value);
+        var (first, others) = ImportedProxmoxGuest.Parts(value);
         if (first == "spice" || others.GetValueOrDefault("host") == "spice") return;
-        if (others.TryGetValue("mapping", out var mapping)) Dangers.Add((at, $"the device {mapping} must be mapped on each host ({key})"));
+        if (others.TryGetValue("mapping", out var mapping)) Warnings.Add((at, $"the device {mapping} must be mapped on each host ({key})"));
         else Bind(at, $"a device of the host is passed through to it ({key})");
     }
 
     private void Bind(Origin at, string why)
     {
-        Bonds.Add(why);
-        Dangers.Add((at, $"{why}: it cannot start on another host"));
+        HostBindings.Add(why);
+        Warnings.Add((at, $"{why}: it cannot start on another host"));
     }
 
     private static string First(string value, string name)
     {
-        var (first, others) = ProxmoxConfig.Parts(value);
+        var (first, others) = ImportedProxmoxGuest.Parts(value);
         return first.Length > 0 ? first : others.GetValueOrDefault(name, "");
     }
 }

@@ -10,7 +10,7 @@ internal sealed class ProxmoxReplication(ProxmoxStorages storages, ProxmoxVmFile
 {
     private const long MinMinutes = 5;
 
-    private readonly List<(ProxmoxJob Job, Origin At)> _jobs = storages.JobsOf(from.Vmid, from.Node);
+    private readonly List<(ProxmoxReplicationJob Job, Origin At)> _jobs = storages.JobsOf(from.Vmid, from.Node);
 
     /// <summary>Whether a job sends this local drive.</summary>
     public bool Sends(string drive, string storage) =>
@@ -22,7 +22,7 @@ internal sealed class ProxmoxReplication(ProxmoxStorages storages, ProxmoxVmFile
         if (_jobs.Count == 0) return;
         var (job, at) = _jobs.MinBy(each => (!each.Job.IsEnabled, ProxmoxSchedule.LongestGap(each.Job.Schedule) ?? TimeSpan.MaxValue));
         var copies = $"{vm.Name}: the replication job {job.Id} copies its disks to {job.TargetFrom(from.Node)}";
-        if (ties.Bonds.Count > 0 || !ties.HasReplicatedDisks)
+        if (ties.HostBindings.Count > 0 || !ties.HasReplicatedDisks)
         {
             report.Unsafe(at, $"{copies}. The job keeps running, but ActorHa does not start this VM from the replica");
             return;
@@ -38,7 +38,7 @@ internal sealed class ProxmoxReplication(ProxmoxStorages storages, ProxmoxVmFile
     }
 
     /// <summary>Twice the longest gap, which leaves time for the run itself.</summary>
-    private static string BoundFor(ProxmoxJob job) => ProxmoxSchedule.LongestGap(job.Schedule) is { } gap
+    private static string BoundFor(ProxmoxReplicationJob job) => ProxmoxSchedule.LongestGap(job.Schedule) is { } gap
         ? Units.Print(TimeSpan.FromMinutes(Math.Max(MinMinutes, 2 * (long)gap.TotalMinutes)))
         : "DURATION";
 }

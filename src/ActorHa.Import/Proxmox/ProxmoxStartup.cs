@@ -13,13 +13,13 @@ internal sealed class ProxmoxStartup(ImportReport report)
     /// <summary>Reads one VM's <c>startup</c>.</summary>
     public void Read(string startup, Origin at, VmDraft vm)
     {
-        var (first, others) = ProxmoxConfig.Parts(startup);
-        if (Numbers.Whole(first.Length > 0 ? first : others.GetValueOrDefault("order")) is { } order)
+        var (first, others) = ImportedProxmoxGuest.Parts(startup);
+        if (NumberParser.Whole(first.Length > 0 ? first : others.GetValueOrDefault("order")) is { } order)
         {
             if (!_steps.TryGetValue(order, out var those)) _steps[order] = those = [];
             those.Add((vm, at));
         }
-        if (Numbers.Whole(others.GetValueOrDefault("down"), 1, 3600) is { } down) vm.StopGrace = TimeSpan.FromSeconds(down);
+        if (NumberParser.Whole(others.GetValueOrDefault("down"), 1, 3600) is { } down) vm.StopGrace = TimeSpan.FromSeconds(down);
         if (others.GetValueOrDefault("up") is { } up and not "0")
             report.LeftOut(at, $"up={up} of {vm.Name}: the next one waits until it runs and its probes answer, not for a fixed time");
     }

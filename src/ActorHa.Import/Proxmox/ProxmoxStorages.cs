@@ -7,7 +7,7 @@ namespace ActorHa.Import;
 internal sealed class ProxmoxStorages
 {
     private readonly Dictionary<string, ProxmoxStorage> _storages = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, (ProxmoxJob Job, Origin At)> _replications = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (ProxmoxReplicationJob Job, Origin At)> _replications = new(StringComparer.Ordinal);
 
     /// <summary>Whether a storage.cfg was read.</summary>
     public bool IsGiven { get; private set; }
@@ -16,20 +16,20 @@ internal sealed class ProxmoxStorages
     public IEnumerable<ProxmoxStorage> All => _storages.Values;
 
     /// <summary>Takes a storage.cfg.</summary>
-    public void Read(SourceFile file)
+    public void Read(ImportFile file)
     {
         IsGiven = true;
-        foreach (var section in SectionConfig.Sections(file)) _storages[section.Id] = new ProxmoxStorage(section);
+        foreach (var section in ProxmoxSectionReader.Sections(file)) _storages[section.Id] = new ProxmoxStorage(section);
     }
 
     /// <summary>Takes a replication.cfg.</summary>
-    public void ReadReplications(SourceFile file)
+    public void ReadReplications(ImportFile file)
     {
-        foreach (var job in SectionConfig.Sections(file)) _replications[job.Id] = (new(job), new(file.Name, job.Line, 1));
+        foreach (var job in ProxmoxSectionReader.Sections(file)) _replications[job.Id] = (new(job), new(file.Name, job.Line, 1));
     }
 
     /// <summary>The jobs that replicate a VM from its node.</summary>
-    public List<(ProxmoxJob Job, Origin At)> JobsOf(string vmid, string? node) =>
+    public List<(ProxmoxReplicationJob Job, Origin At)> JobsOf(string vmid, string? node) =>
         [.. _replications.Values.Where(each => each.Job.Guest == vmid && each.Job.TargetFrom(node) is not null)];
 
     /// <summary>Null where no storage.cfg has it.</summary>

@@ -12,13 +12,13 @@ public static class FenceChecks
     public const string SleepName = "sleep";
 
     /// <summary>The programs of the fence devices that are not installed.</summary>
-    public static IEnumerable<string> MissingAgents(Host host, ClusterConfig config) => config.Devices.Values
+    public static IEnumerable<string> MissingAgents(LocalMachine host, ClusterConfig config) => config.Devices.Values
         .Select(device => MissingProgram(host, device))
         .OfType<string>()
         .Distinct();
 
     /// <summary>The name of a device's program if that is not installed; otherwise null.</summary>
-    public static string? MissingProgram(Host host, DeviceConfig device) =>
+    public static string? MissingProgram(LocalMachine host, DeviceConfig device) =>
         FenceAgentPackage.ProgramOf(device) is { } path && !File.Exists(host.At(path)) ? Path.GetFileName(path) : null;
 
     internal static IEnumerable<FindingDto> Agents(CheckedMachine machine) =>
@@ -35,7 +35,7 @@ public static class FenceChecks
         var devices = plugs.SelectMany(level => level.Plugs).Select(plug => plug.Device).Distinct();
         foreach (var name in devices.SelectMany(device => DeviceSecrets.Of(device, machine.Config.Devices[device])))
         {
-            if (secrets.FileOf(name) is not { } file || SavedPassword.Oddity(secrets[name].RevealText()) is not { } oddity) continue;
+            if (secrets.FileOf(name) is not { } file || PasswordFileCheck.Oddity(secrets[name].RevealText()) is not { } oddity) continue;
             yield return machine.Warning("password", $"the password in {file} looks wrong: {oddity}", "correct it; no restart is needed");
         }
     }

@@ -24,7 +24,7 @@ internal static class HypervisorChecks
         if (machine.IsObserving) yield break;
         var managed = machine.Rows("/etc/pve/ha/resources.cfg").Select(words => string.Concat(words)).ToHashSet();
         foreach (var (vm, config) in machine.Config.Vms)
-            if (ProxmoxKind.Of(config.Driver)?.ResourceOf(config.Definition) is { } resource && managed.Contains(resource))
+            if (ProxmoxGuestKind.Of(config.Driver)?.ResourceOf(config.Definition) is { } resource && managed.Contains(resource))
                 yield return new("proxmox-ha", vm.Value, true, "Proxmox VE's HA manages it too", $"ha-manager remove {resource}");
     }
 
@@ -37,7 +37,7 @@ internal static class HypervisorChecks
             var problem = $"its hypervisor starts {vm} at boot, when it may be running elsewhere";
             if (config.Driver == "libvirt" && machine.Read($"/etc/libvirt/qemu/autostart/{vm}.xml").Length > 0)
                 yield return machine.Serious("autostart", problem, $"virsh autostart --disable {vm}");
-            if (ProxmoxKind.Of(config.Driver) is not { } kind) continue;
+            if (ProxmoxGuestKind.Of(config.Driver) is not { } kind) continue;
             var current = machine.Rows($"/etc/pve/local/{kind.Folder}/{config.Definition}.conf")
                 .TakeWhile(row => row is not [['[', ..], ..]);
             if (current.Any(row => row is ["onboot:", "1"]))

@@ -11,7 +11,7 @@ namespace ActorHa.Setup.Checks;
 /// <param name="Host">Its files.</param>
 /// <param name="Name">The member.</param>
 /// <param name="Config">The cluster's configuration.</param>
-public sealed record CheckedMachine(Host Host, MemberName Name, ClusterConfig Config)
+public sealed record CheckedMachine(LocalMachine Host, MemberName Name, ClusterConfig Config)
 {
     /// <summary>The network interface of its heartbeats; null if that is not known.</summary>
     public string? Interface { get; init; }
@@ -44,7 +44,7 @@ public sealed record CheckedMachine(Host Host, MemberName Name, ClusterConfig Co
     public bool IsHost => Config.Hosts.ContainsKey(Name);
 
     /// <summary>A member with what its settings say.</summary>
-    public static CheckedMachine Of(Host host, MemberSettings settings, ClusterConfig config) => new(host, settings.Name, config)
+    public static CheckedMachine Of(LocalMachine host, MemberSettings settings, ClusterConfig config) => new(host, settings.Name, config)
     {
         Address = settings.Heartbeat.Listen.Address,
         DataFolders = [settings.Etcd.DataDir, settings.StateDir],
@@ -75,7 +75,7 @@ public sealed record CheckedMachine(Host Host, MemberName Name, ClusterConfig Co
         : [];
 
     /// <summary>What defines a managed VM, with its file on any node of Proxmox VE.</summary>
-    internal string DefinitionOf(VmConfig vm) => ProxmoxKind.Of(vm.Driver) is { } kind
+    internal string DefinitionOf(VmConfig vm) => ProxmoxGuestKind.Of(vm.Driver) is { } kind
         ? string.Concat(List("/etc/pve/nodes", "*").Select(node => Read($"{node}/{kind.Folder}/{vm.Definition}.conf")))
         : vm.Definition;
 

@@ -10,7 +10,7 @@ public static class MemoryChecks
     private const string ZfsStatistics = "/proc/spl/kstat/zfs";
 
     /// <summary>The limit of ZFS's cache, MiB; 0 if no pool is imported. The cache shrinks too slowly for a guest that starts.</summary>
-    public static long ZfsCacheMb(Host host)
+    public static long ZfsCacheMb(LocalMachine host)
     {
         var machine = new CheckedMachine(host, default, ClusterConfig.None);
         var hasPool = machine.List(ZfsStatistics, "*").Any(entry => Directory.Exists(host.At(entry)));

@@ -13,7 +13,7 @@ public static class SleepCheck
 
     /// <summary>Looks at the kernel and at systemd. What cannot be read counts as "can sleep".</summary>
     /// <param name="root">Root of the file tree, for tests.</param>
-    public static SleepAnswer Look(string root = "/")
+    public static SleepCheckResult Look(string root = "/")
     {
         try
         {
@@ -21,7 +21,7 @@ public static class SleepCheck
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return new SleepAnswer(true, $"it is unknown whether this host can sleep: {e.Message}");
+            return new SleepCheckResult(true, $"it is unknown whether this host can sleep: {e.Message}");
         }
     }
 
@@ -35,19 +35,20 @@ public static class SleepCheck
         && !Words(root, "proc/cmdline").Contains("nohibernate")
         && !Words(root, "sys/power/disk").Contains("[disabled]");
 
-    private static SleepAnswer Judge(string root)
+    private static SleepCheckResult Judge(string root)
     {
         if (!Directory.Exists(Path.Combine(root, "sys/kernel")))
-            return new SleepAnswer(true, "it is unknown whether this host can sleep: there is no /sys");
+            return new SleepCheckResult(true, "it is unknown whether this host can sleep: there is no /sys");
         var state = Words(root, "sys/power/state");
-        if (state.Length == 0) return new SleepAnswer(false, "the kernel knows no sleep state");
+        if (state.Length == 0) return new SleepCheckResult(false, "the kernel knows no sleep state");
         var faults = new List<string>();
         if (CanHibernate(root)) faults.Add("the kernel can hibernate (add nohibernate to its command line, and reboot)");
         var open = Unmasked(root);
         if (open.Count > 0) faults.Add($"not masked: {string.Join(", ", open)} (systemctl mask {string.Join(' ', open)})");
         return faults.Count > 0
-            ? new SleepAnswer(true, string.Join("; ", faults))
-            : new SleepAnswer(false, $"sleep targets are masked and the kernel does not hibernate (it offers {string.Join(' ', state)})");
+            ? new SleepCheckResult(true, string.Join("; ", faults))
+            : new SleepCheckResult(
+                false, $"sleep targets are masked and the kernel does not hibernate (it offers {string.Join(' ', state)})");
     }
 
     private static string[] Words(string root, string path)
@@ -66,4 +67,4 @@ public static class SleepCheck
 /// <summary>Whether a host can sleep.</summary>
 /// <param name="CanSleep">True if the host can sleep, or if that is unknown.</param>
 /// <param name="Detail">Why, and what to do about it.</param>
-public sealed record SleepAnswer(bool CanSleep, string Detail);
+public sealed record SleepCheckResult(bool CanSleep, string Detail);

@@ -21,7 +21,7 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
     private const int MaxConnections = 16, MaxGuesses = 5, MaxAddresses = 1024;
     private static readonly TimeSpan GuessWindow = TimeSpan.FromMinutes(1);
 
-    private readonly TokenStore _tokens = new(files, time);
+    private readonly JoinTokenStore _tokens = new(files, time);
     private readonly Dictionary<IPAddress, int> _guesses = [];
     private readonly Lock _gate = new();
     private DateTimeOffset _windowBegan;
@@ -130,7 +130,7 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
         token.IsWitness,
         [.. MemberAddress.AllOf(settings).Where(member => member.Name != token.Member.Name)],
         files.Authority,
-        new RotationFiles(files, settings).HeartbeatKey,
+        new SecretRotationFiles(files, settings).HeartbeatKey,
         new SecretServer(files, settings, state).Passwords(token.IsWitness))
     {
         InstallsHook = settings.Proxmox.InstallsHook,

@@ -22,7 +22,8 @@ public sealed class JournalKeys : IJournalKeys
     {
         var trusted = files.Authorities.Where(Certificates.IsHostsOnly).ToDictionary(Certificates.KeyOf, ECDsa? (_) => null);
         var present = File.Exists(files.AuthorityKey) ? File.ReadAllText(files.AuthorityKey) : null;
-        foreach (var signer in new[] { present, new RotationFiles(files, settings).Next?.Authority.Key }.Select(Private).OfType<ECDsa>())
+        foreach (var signer in new[] { present, new SecretRotationFiles(files, settings).Next?.Authority.Key }.Select(Private)
+            .OfType<ECDsa>())
         {
             var key = Convert.ToBase64String(signer.ExportSubjectPublicKeyInfo());
             if (trusted.ContainsKey(key)) trusted[key] = signer;

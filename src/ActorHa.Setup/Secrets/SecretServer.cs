@@ -39,7 +39,7 @@ internal sealed class SecretServer(SetupFiles files, MemberSettings settings, Cl
         if (request.Rotation is null)
             return new(Text: rotation is null ? Certificates.Renew(files.Authority, shown.ExportCertificatePem(), now) : null);
         var takesPart = rotation?.Key == request.Rotation && rotation.Members.Contains(new(member.Name));
-        if (!takesPart || new RotationFiles(files, settings).Next is not { } next || next.Key() != request.Rotation)
+        if (!takesPart || new SecretRotationFiles(files, settings).Next is not { } next || next.Key() != request.Rotation)
             return new($"{settings.Name} has no such rotation for {member.Name}");
         return new(Next: next with
         {

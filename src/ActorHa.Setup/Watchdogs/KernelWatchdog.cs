@@ -32,7 +32,7 @@ public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout,
     public bool CanReset => !IsSoftware && !IsAlarmOnly;
 
     /// <summary>Lists the devices that use the kernel's watchdog core, which ipmi_watchdog does not.</summary>
-    public static IReadOnlyList<KernelWatchdog> All(Host host)
+    public static IReadOnlyList<KernelWatchdog> All(LocalMachine host)
     {
         var root = host.At("/sys/class/watchdog");
         if (!Directory.Exists(root)) return [];
@@ -40,7 +40,7 @@ public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout,
     }
 
     /// <summary>Whether systemd has this device open, which <c>RuntimeWatchdogSec</c> makes it do. Only one process can.</summary>
-    public static bool IsHeldBySystemd(Host host, string device)
+    public static bool IsHeldBySystemd(LocalMachine host, string device)
     {
         try
         {

@@ -6,7 +6,7 @@ namespace ActorHa.Setup.Watchdogs;
 /// Takes the watchdog from Proxmox VE, and gives it back. watchdog-mux holds the device from boot on, even if HA is not used, and both HA
 /// services start it. Masks leave it unchanged whether a unit is enabled, and outlast upgrades of pve-ha-manager.
 /// </summary>
-public sealed class ProxmoxWatchdog(Host host)
+public sealed class ProxmoxWatchdog(LocalMachine host)
 {
     private const string Mux = "watchdog-mux.service";
 

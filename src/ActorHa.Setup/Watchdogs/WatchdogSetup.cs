@@ -3,7 +3,7 @@ using ActorHa.Hooks;
 namespace ActorHa.Setup.Watchdogs;
 
 /// <summary>Prepares a host's hardware watchdog for the agent, and undoes that. It never opens the device.</summary>
-public sealed class WatchdogSetup(Host host)
+public sealed class WatchdogSetup(LocalMachine host)
 {
     private const string Header = "# Written by actorha watchdog setup; actorha watchdog release removes it.\n";
 

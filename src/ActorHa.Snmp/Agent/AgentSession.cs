@@ -35,12 +35,12 @@ internal sealed class AgentSession(
         var keys = user.KeysFor(engine);
         if (message.Has(MessageFlags.Auth))
         {
-            if (!Sealing.IsGenuine(datagram, message, keys)) return Report(message, UsmReport.WrongDigest);
+            if (!UsmMessageProtection.IsGenuine(datagram, message, keys)) return Report(message, UsmReport.WrongDigest);
             // Cache the keys of the local engine, so that they are derived only once.
             user.Remember(keys);
             if (!InWindow(security)) return Report(message, UsmReport.NotInTimeWindow, signer: user);
         }
-        if (!Sealing.TryOpen(message, keys, out var scoped, out _)) return Report(message, UsmReport.DecryptionError);
+        if (!UsmMessageProtection.TryOpen(message, keys, out var scoped, out _)) return Report(message, UsmReport.DecryptionError);
 
         // Like net-snmp, refuse a request below the user's security level with an error response, not with a report.
         var answer = level == user.Level
@@ -72,7 +72,7 @@ internal sealed class AgentSession(
                 : PduResponder.Bad(scoped.Pdu, SnmpError.TooBig, 0);
         }
 
-        byte[] Seal(Pdu pdu) => Sealing.Seal(
+        byte[] Seal(Pdu pdu) => UsmMessageProtection.Seal(
             user, Now, level, reportable: false, message.MessageId, V3Message.LargestSize, scoped with { Pdu = pdu });
     }
 
@@ -86,7 +86,7 @@ internal sealed class AgentSession(
         var pdu = new Pdu(PduType.Report, message.Scoped?.Pdu.RequestId ?? 0, 0, 0, binds);
         var scoped = new ScopedPdu(engine.Octets.ToArray(), "", pdu);
         if (signer is not null)
-            return Sealing.Seal(signer, Now, MessageFlags.Auth, false, message.MessageId, V3Message.LargestSize, scoped);
+            return UsmMessageProtection.Seal(signer, Now, MessageFlags.Auth, false, message.MessageId, V3Message.LargestSize, scoped);
         var now = Now;
         var security = new SecurityParameters(engine.Octets.ToArray(), now.Boots, now.Seconds, message.Security.User, [], []);
         return new V3Message(message.MessageId, V3Message.LargestSize, 0, security, scoped, null).Encode();

@@ -6,8 +6,7 @@ namespace ActorHa.Snmp.Agent;
 
 /// <summary>
 /// Answers for a device: SNMPv3 with USM and, where wished, v1 and v2c; Get, GetNext, GetBulk and Set on a tree. One datagram at a time, as
-/// small
-/// devices do: while one answer takes long, all wait.
+/// small devices do: while one answer takes long, all wait.
 /// </summary>
 public sealed class SnmpAgent : IAsyncDisposable
 {

@@ -15,21 +15,22 @@ internal sealed class CommunitySession(Community community) : IManagerSession
 
     public int ClockWentBack => 0;
 
-    public byte[] Build(Question question)
+    public byte[] Build(PendingSnmpRequest question)
     {
         question.Sent = true;
         return new CommunityMessage(Version, community.Octets, question.Pdu, null).Encode();
     }
 
-    public Heard Hear(Question question, ReadOnlySpan<byte> datagram)
+    public DatagramOutcome Hear(PendingSnmpRequest question, ReadOnlySpan<byte> datagram)
     {
-        if (!CommunityMessage.TryDecode(datagram, out var message, out var why)) return new Heard.Dropped(DropReason.Malformed, why);
+        if (!CommunityMessage.TryDecode(datagram, out var message, out var why))
+            return new DatagramOutcome.Dropped(DropReason.Malformed, why);
         if (message.Version != Version || !message.Community.AsSpan().SequenceEqual(community.Octets))
-            return new Heard.Dropped(DropReason.WrongSource, "of another version or community");
-        if (message.Pdu is not { Type: PduType.Response } pdu) return new Heard.Dropped(DropReason.WrongContent, "no answer");
+            return new DatagramOutcome.Dropped(DropReason.WrongSource, "of another version or community");
+        if (message.Pdu is not { Type: PduType.Response } pdu) return new DatagramOutcome.Dropped(DropReason.WrongContent, "no answer");
         if (pdu.RequestId != question.RequestId)
-            return new Heard.Dropped(DropReason.NotAsked, $"request id {pdu.RequestId} was not asked");
-        if (question.Mismatch(pdu) is { } mismatch) return new Heard.Dropped(DropReason.WrongContent, mismatch);
-        return new Heard.Answer(new SnmpAnswer.Response(pdu.Binds, pdu.Error, pdu.Index, At: null, Authenticated: false));
+            return new DatagramOutcome.Dropped(DropReason.NotAsked, $"request id {pdu.RequestId} was not asked");
+        if (question.Mismatch(pdu) is { } mismatch) return new DatagramOutcome.Dropped(DropReason.WrongContent, mismatch);
+        return new DatagramOutcome.Answer(new SnmpAnswer.Response(pdu.Binds, pdu.Error, pdu.Index, At: null, Authenticated: false));
     }
 }

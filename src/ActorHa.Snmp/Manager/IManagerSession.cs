@@ -3,16 +3,16 @@ using ActorHa.Snmp.Security;
 namespace ActorHa.Snmp.Manager;
 
 /// <summary>The meaning of a received datagram for the pending request.</summary>
-internal abstract record Heard
+internal abstract record DatagramOutcome
 {
     /// <summary>The datagram is ignored.</summary>
-    public sealed record Dropped(DropReason Reason, string Why) : Heard;
+    public sealed record Dropped(DropReason Reason, string Why) : DatagramOutcome;
 
     /// <summary>Engine or time are known now: ask again at once.</summary>
-    public sealed record AskAgain : Heard;
+    public sealed record AskAgain : DatagramOutcome;
 
     /// <summary>The request is complete.</summary>
-    public sealed record Answer(SnmpAnswer What) : Heard;
+    public sealed record Answer(SnmpAnswer What) : DatagramOutcome;
 }
 
 /// <summary>
@@ -33,8 +33,8 @@ internal interface IManagerSession
     int ClockWentBack { get; }
 
     /// <summary>The next datagram of a request.</summary>
-    byte[] Build(Question question);
+    byte[] Build(PendingSnmpRequest question);
 
     /// <summary>Validates a received datagram against the pending request.</summary>
-    Heard Hear(Question question, ReadOnlySpan<byte> datagram);
+    DatagramOutcome Hear(PendingSnmpRequest question, ReadOnlySpan<byte> datagram);
 }

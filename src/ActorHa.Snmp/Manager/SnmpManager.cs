@@ -17,7 +17,7 @@ public sealed class SnmpManager : IAsyncDisposable
 
     private readonly IPEndPoint _device;
     private readonly TimeProvider _time;
-    private readonly RepeatPace _pace;
+    private readonly SnmpRetryBackoff _pace;
     private readonly IManagerSession _session;
     private readonly SemaphoreSlim _requestLock = new(1);
     private readonly byte[] _buffer = new byte[V3Message.LargestSize + 1];
@@ -54,7 +54,7 @@ public sealed class SnmpManager : IAsyncDisposable
     {
         _device = device;
         _time = time ?? TimeProvider.System;
-        _pace = new RepeatPace(firstRetry ?? TimeSpan.FromMilliseconds(300));
+        _pace = new SnmpRetryBackoff(firstRetry ?? TimeSpan.FromMilliseconds(300));
         _session = createSession(_time);
     }
 
@@ -77,11 +77,11 @@ public sealed class SnmpManager : IAsyncDisposable
 
     /// <summary>Reads values, all in one PDU: what is answered was so at one moment.</summary>
     public Task<SnmpAnswer> GetAsync(IReadOnlyList<Oid> names, TimeSpan patience, CancellationToken cancel = default) =>
-        AskAsync(new Question(PduType.Get, [.. names.Select(VarBind.Asking)], null), patience, cancel);
+        AskAsync(new PendingSnmpRequest(PduType.Get, [.. names.Select(VarBind.Asking)], null), patience, cancel);
 
     /// <summary>Reads what follows each name.</summary>
     public Task<SnmpAnswer> GetNextAsync(IReadOnlyList<Oid> names, TimeSpan patience, CancellationToken cancel = default) =>
-        AskAsync(new Question(PduType.GetNext, [.. names.Select(VarBind.Asking)], null), patience, cancel);
+        AskAsync(new PendingSnmpRequest(PduType.GetNext, [.. names.Select(VarBind.Asking)], null), patience, cancel);
 
     /// <summary>
     /// Reads what follows the first <paramref name="once"/> names, and the next <paramref name="rounds"/> rows of each
@@ -94,7 +94,7 @@ public sealed class SnmpManager : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfNegative(once);
         ArgumentOutOfRangeException.ThrowIfNegative(rounds);
         if (_session.Version == SnmpVersion.V1) throw new InvalidOperationException("SNMPv1 has no GetBulk");
-        return AskAsync(new Question(PduType.GetBulk, [.. names.Select(VarBind.Asking)], null, once, rounds), patience, cancel);
+        return AskAsync(new PendingSnmpRequest(PduType.GetBulk, [.. names.Select(VarBind.Asking)], null, once, rounds), patience, cancel);
     }
 
     /// <summary>
@@ -117,7 +117,7 @@ public sealed class SnmpManager : IAsyncDisposable
         CancellationToken cancel = default) =>
         at is not null && _session.Version != SnmpVersion.V3
             ? throw new ArgumentException("only SNMPv3 carries a moment of the device's clock", nameof(at))
-            : AskAsync(new Question(PduType.Set, binds, at) { WhyNot = whyNot }, patience, cancel);
+            : AskAsync(new PendingSnmpRequest(PduType.Set, binds, at) { WhyNot = whyNot }, patience, cancel);
 
     /// <summary>Ends the request that is being asked and all that wait; later ones get no answer.</summary>
     public async ValueTask DisposeAsync()
@@ -129,7 +129,7 @@ public sealed class SnmpManager : IAsyncDisposable
         CloseSocket();
     }
 
-    private async Task<SnmpAnswer> AskAsync(Question question, TimeSpan patience, CancellationToken cancel)
+    private async Task<SnmpAnswer> AskAsync(PendingSnmpRequest question, TimeSpan patience, CancellationToken cancel)
     {
         // A remaining timeout may be negative, and .NET's timers treat -1 ms as infinite.
         if (patience <= TimeSpan.Zero) return new SnmpAnswer.NoAnswer(false, "no time left");
@@ -148,7 +148,7 @@ public sealed class SnmpManager : IAsyncDisposable
         }
     }
 
-    private async Task<SnmpAnswer> QueueAsync(Question question, TimeSpan patience, CancellationToken cancel)
+    private async Task<SnmpAnswer> QueueAsync(PendingSnmpRequest question, TimeSpan patience, CancellationToken cancel)
     {
         using var over = new CancellationTokenSource(patience, _time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancel, _closed.Token);
@@ -173,7 +173,7 @@ public sealed class SnmpManager : IAsyncDisposable
         }
     }
 
-    private async Task<SnmpAnswer> InTurnAsync(Question question, TimeSpan patience, CancellationToken end)
+    private async Task<SnmpAnswer> InTurnAsync(PendingSnmpRequest question, TimeSpan patience, CancellationToken end)
     {
         var why = $"no answer within {patience.TotalSeconds:0.###} s";
         var pause = _pace.First;
@@ -216,7 +216,7 @@ public sealed class SnmpManager : IAsyncDisposable
     }
 
     /// <summary>Listens until the request is answered, the pause is over (null), or the engine is known (null: send now).</summary>
-    private async Task<SnmpAnswer?> ListenAsync(Question question, TimeSpan? pause, CancellationToken end)
+    private async Task<SnmpAnswer?> ListenAsync(PendingSnmpRequest question, TimeSpan? pause, CancellationToken end)
     {
         using var over = pause is { } p ? new CancellationTokenSource(p, _time) : new CancellationTokenSource();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(over.Token, end);
@@ -233,22 +233,22 @@ public sealed class SnmpManager : IAsyncDisposable
             }
             switch (_session.Hear(question, _buffer.AsSpan(0, length)))
             {
-                case Heard.Dropped dropped:
+                case DatagramOutcome.Dropped dropped:
                     Dropped.Count(dropped.Reason);
                     // A response to an abandoned request shows that the device has fallen behind. Retry less often, so that it can catch
                     // up.
                     if (dropped.Reason == DropReason.NotAsked && _unansweredSince is { } since) _pace.Answered(_time.GetElapsedTime(since));
                     break;
-                case Heard.AskAgain:
+                case DatagramOutcome.AskAgain:
                     return null;
-                case Heard.Answer answer:
+                case DatagramOutcome.Answer answer:
                     return answer.What;
             }
         }
     }
 
     /// <summary>Sends the next datagram of a request; null, or why it was held back.</summary>
-    private async Task<string?> SendAsync(Question question, CancellationToken end)
+    private async Task<string?> SendAsync(PendingSnmpRequest question, CancellationToken end)
     {
         _socket ??= Open();
         var datagram = _session.Build(question);

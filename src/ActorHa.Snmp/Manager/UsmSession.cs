@@ -19,13 +19,13 @@ internal sealed class UsmSession(UsmUser user, TimeProvider time) : IManagerSess
 
     public int ClockWentBack { get; private set; }
 
-    public byte[] Build(Question question)
+    public byte[] Build(PendingSnmpRequest question)
     {
         if (question.At is null && (_needsDiscovery || TargetClock(question) is null))
         {
             var discovery = new ScopedPdu([], "", Pdu.Request(PduType.Get, question.RequestId, []));
             return new V3Message(
-                question.Try(Question.Step.Discovery, time.GetTimestamp()), V3Message.LargestSize, MessageFlags.Reportable,
+                question.Try(PendingSnmpRequest.Step.Discovery, time.GetTimestamp()), V3Message.LargestSize, MessageFlags.Reportable,
                 SecurityParameters.Discovery, discovery, null).Encode();
         }
         var at = question.At ?? TargetClock(question)!.Now;
@@ -33,33 +33,34 @@ internal sealed class UsmSession(UsmUser user, TimeProvider time) : IManagerSess
         // Use the current estimate of the device's clock, because the request's own timestamp may be old.
         var earliest = TargetClock(question) is { } known && known.Engine.Equals(at.Engine) ? known.Earliest : null;
         question.Sent = true;
-        return Sealing.Seal(
-            user, at, user.Level, reportable: true, question.Try(Question.Step.Request, time.GetTimestamp(), earliest),
+        return UsmMessageProtection.Seal(
+            user, at, user.Level, reportable: true, question.Try(PendingSnmpRequest.Step.Request, time.GetTimestamp(), earliest),
             V3Message.LargestSize, scoped);
     }
 
-    public Heard Hear(Question question, ReadOnlySpan<byte> datagram)
+    public DatagramOutcome Hear(PendingSnmpRequest question, ReadOnlySpan<byte> datagram)
     {
-        if (!V3Message.TryDecode(datagram, out var message, out var why)) return new Heard.Dropped(DropReason.Malformed, why);
+        if (!V3Message.TryDecode(datagram, out var message, out var why)) return new DatagramOutcome.Dropped(DropReason.Malformed, why);
         if (question.Asked(message.MessageId) is not { } attempt)
-            return new Heard.Dropped(DropReason.NotAsked, $"msgID {message.MessageId} was not asked");
+            return new DatagramOutcome.Dropped(DropReason.NotAsked, $"msgID {message.MessageId} was not asked");
         question.AnsweredTryAt = attempt.At;
         if (!message.Has(MessageFlags.Auth) && message.Scoped is { Pdu.Type: PduType.Report } report)
             return Unsigned(question, attempt.Step, message, report.Pdu);
-        return attempt.Step == Question.Step.Discovery
-            ? new Heard.Dropped(DropReason.WrongContent, "only an unsigned report answers a discovery")
+        return attempt.Step == PendingSnmpRequest.Step.Discovery
+            ? new DatagramOutcome.Dropped(DropReason.WrongContent, "only an unsigned report answers a discovery")
             : Signed(question, message, datagram, attempt.Earliest);
     }
 
     /// <summary>An unsigned report steers the discovery; it never says anything about the device's state.</summary>
-    private Heard Unsigned(Question question, Question.Step step, V3Message message, Pdu pdu)
+    private DatagramOutcome Unsigned(PendingSnmpRequest question, PendingSnmpRequest.Step step, V3Message message, Pdu pdu)
     {
         var report = UsmStats.Read(pdu.Binds);
         // A SET that was sent is not sent again on the word of a report that anybody may have sent.
-        var mayAskAgain = question.At is null && !(question.Type == PduType.Set && step == Question.Step.Request);
+        var mayAskAgain = question.At is null && !(question.Type == PduType.Set && step == PendingSnmpRequest.Step.Request);
         if (report == UsmReport.UnknownEngineId && mayAskAgain)
         {
-            if (message.Security.Engine.Length == 0) return new Heard.Dropped(DropReason.WrongContent, "a report without engine id");
+            if (message.Security.Engine.Length == 0)
+                return new DatagramOutcome.Dropped(DropReason.WrongContent, "a report without engine id");
             var engine = EngineId.Of(message.Security.Engine);
             _needsDiscovery = false;
             question.Candidate = engine.Equals(_clock?.Engine) ? null : new EngineClock(engine, time);
@@ -67,22 +68,24 @@ internal sealed class UsmSession(UsmUser user, TimeProvider time) : IManagerSess
         }
         // The time is taken from signed messages only.
         if (report == UsmReport.NotInTimeWindow && user.Auth != AuthProtocol.None)
-            return new Heard.Dropped(DropReason.WrongLevel, "an unsigned report about the time");
-        if (step == Question.Step.Discovery) return new Heard.Dropped(DropReason.WrongContent, $"{report} to a discovery");
+            return new DatagramOutcome.Dropped(DropReason.WrongLevel, "an unsigned report about the time");
+        if (step == PendingSnmpRequest.Step.Discovery)
+            return new DatagramOutcome.Dropped(DropReason.WrongContent, $"{report} to a discovery");
         _needsDiscovery |= report == UsmReport.UnknownEngineId;
-        return new Heard.Answer(new SnmpAnswer.Refused(report, Authenticated: false, Sentence(report)));
+        return new DatagramOutcome.Answer(new SnmpAnswer.Refused(report, Authenticated: false, Sentence(report)));
     }
 
-    private Heard Signed(Question question, V3Message message, ReadOnlySpan<byte> datagram, EngineMoment? earliest)
+    private DatagramOutcome Signed(PendingSnmpRequest question, V3Message message, ReadOnlySpan<byte> datagram, EngineMoment? earliest)
     {
         var (security, expected) = (message.Security, question.At?.Engine ?? TargetClock(question)!.Engine);
-        if (!message.Has(user.Level & MessageFlags.Auth)) return new Heard.Dropped(DropReason.WrongLevel, "not signed");
+        if (!message.Has(user.Level & MessageFlags.Auth)) return new DatagramOutcome.Dropped(DropReason.WrongLevel, "not signed");
         if (!expected.Octets.SequenceEqual(security.Engine) || security.User != user.Name)
-            return new Heard.Dropped(DropReason.WrongSource, "from another engine or for another user");
+            return new DatagramOutcome.Dropped(DropReason.WrongSource, "from another engine or for another user");
         var keys = user.KeysFor(expected);
-        if (user.Auth != AuthProtocol.None && !Sealing.IsGenuine(datagram, message, keys))
-            return new Heard.Dropped(DropReason.WrongDigest, "wrong signature");
-        if (!Sealing.TryOpen(message, keys, out var scoped, out var why)) return new Heard.Dropped(DropReason.DecryptionError, why);
+        if (user.Auth != AuthProtocol.None && !UsmMessageProtection.IsGenuine(datagram, message, keys))
+            return new DatagramOutcome.Dropped(DropReason.WrongDigest, "wrong signature");
+        if (!UsmMessageProtection.TryOpen(message, keys, out var scoped, out var why))
+            return new DatagramOutcome.Dropped(DropReason.DecryptionError, why);
 
         // The engine is trusted only now that its signature has been verified.
         if (user.Auth != AuthProtocol.None) user.Remember(keys);
@@ -91,18 +94,19 @@ internal sealed class UsmSession(UsmUser user, TimeProvider time) : IManagerSess
         (_clock, question.Candidate) = (known, null);
         var pdu = scoped.Pdu;
         if (pdu.Type == PduType.Report) return SignedReport(question, security, UsmStats.Read(pdu.Binds), known, earliest);
-        if (!message.Has(user.Level)) return new Heard.Dropped(DropReason.WrongLevel, "not encrypted");
+        if (!message.Has(user.Level)) return new DatagramOutcome.Dropped(DropReason.WrongLevel, "not encrypted");
         if (user.Auth != AuthProtocol.None && known.IsLate(security.Boots, security.Seconds))
-            return new Heard.Dropped(DropReason.OutsideTimeWindow, "older than the time window");
-        if (question.Mismatch(pdu) is { } mismatch) return new Heard.Dropped(DropReason.WrongContent, mismatch);
+            return new DatagramOutcome.Dropped(DropReason.OutsideTimeWindow, "older than the time window");
+        if (question.Mismatch(pdu) is { } mismatch) return new DatagramOutcome.Dropped(DropReason.WrongContent, mismatch);
         // An unsigned response must not set the clock back.
         if (known.Hear(security.Boots, security.Seconds, user.Auth != AuthProtocol.None ? earliest : null)) ClockWentBack++;
-        return new Heard.Answer(new SnmpAnswer.Response(
+        return new DatagramOutcome.Answer(new SnmpAnswer.Response(
             pdu.Binds, pdu.Error, pdu.Index, new EngineMoment(expected, security.Boots, security.Seconds),
             user.Auth != AuthProtocol.None));
     }
 
-    private Heard SignedReport(Question question, SecurityParameters security, UsmReport report, EngineClock known, EngineMoment? earliest)
+    private DatagramOutcome SignedReport(
+        PendingSnmpRequest question, SecurityParameters security, UsmReport report, EngineClock known, EngineMoment? earliest)
     {
         if (report == UsmReport.NotInTimeWindow)
         {
@@ -115,15 +119,15 @@ internal sealed class UsmSession(UsmUser user, TimeProvider time) : IManagerSess
                 return StepOn(question, "refuses the time that it tells");
             }
         }
-        return new Heard.Answer(new SnmpAnswer.Refused(report, user.Auth != AuthProtocol.None, Sentence(report)));
+        return new DatagramOutcome.Answer(new SnmpAnswer.Refused(report, user.Auth != AuthProtocol.None, Sentence(report)));
     }
 
-    private static Heard StepOn(Question question, string otherwise) => question.MayStepOn()
-        ? new Heard.AskAgain()
-        : new Heard.Answer(new SnmpAnswer.NoAnswer(question.Sent, $"the device {otherwise}"));
+    private static DatagramOutcome StepOn(PendingSnmpRequest question, string otherwise) => question.MayStepOn()
+        ? new DatagramOutcome.AskAgain()
+        : new DatagramOutcome.Answer(new SnmpAnswer.NoAnswer(question.Sent, $"the device {otherwise}"));
 
     /// <summary>The engine to speak to: the one that a report has just named for this request, else the one that has signed.</summary>
-    private EngineClock? TargetClock(Question question) => question.Candidate ?? _clock;
+    private EngineClock? TargetClock(PendingSnmpRequest question) => question.Candidate ?? _clock;
 
     private static string Sentence(UsmReport report) => report switch
     {

@@ -29,7 +29,7 @@ public enum AuthProtocol
 }
 
 /// <summary>One table of what differs between the authentication protocols; everything else is common.</summary>
-internal static class Auth
+internal static class AuthAlgorithms
 {
     /// <summary>Octets of the signature in a message.</summary>
     public static int MacLength(AuthProtocol protocol) => protocol switch

@@ -14,7 +14,7 @@ public enum PrivProtocol
 }
 
 /// <summary>One table of what differs between the encryptions.</summary>
-internal static class Priv
+internal static class PrivacyAlgorithms
 {
     /// <summary>Octets of the salt, with every protocol.</summary>
     public const int SaltLength = 8;

@@ -55,10 +55,10 @@ public sealed class UsmUser
     internal EngineKeys KeysFor(EngineId engine) => _keys.TryGetValue(engine, out var known) ? known : new EngineKeys(
         engine,
         Auth,
-        _authKey is null ? [] : Passwords.Localize(Auth, _authKey.Value, engine),
+        _authKey is null ? [] : UsmKeyDerivation.Localize(Auth, _authKey.Value, engine),
         Priv,
         // RFC 3826 section 1.2, RFC 3414 section 8.2.1: the first 16 octets of the key localized with the *signing* hash.
-        _privKey is null ? [] : Passwords.Localize(Auth, _privKey.Value, engine)[..16]);
+        _privKey is null ? [] : UsmKeyDerivation.Localize(Auth, _privKey.Value, engine)[..16]);
 
     /// <summary>Keeps keys whose engine has signed something with them.</summary>
     internal void Remember(EngineKeys proven)
@@ -74,7 +74,7 @@ public sealed class UsmUser
     {
         if (password is null || Encoding.UTF8.GetByteCount(password) < 8)
             throw new ArgumentException("a password has at least 8 octets", what);
-        return new Lazy<byte[]>(() => Passwords.ToKey(Auth, password));
+        return new Lazy<byte[]>(() => UsmKeyDerivation.ToKey(Auth, password));
     }
 }
 

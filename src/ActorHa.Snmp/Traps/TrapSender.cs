@@ -66,9 +66,9 @@ public sealed class TrapSender : IDisposable
 
     internal static byte[] Encode(Community community, Notification trap) => community.Version == SnmpVersion.V1
         ? new CommunityMessage(SnmpVersion.V1, community.Octets, null, trap).Encode()
-        : new CommunityMessage(SnmpVersion.V2c, community.Octets, trap.ToPdu(PduType.Trap, Question.RandomId()), null).Encode();
+        : new CommunityMessage(SnmpVersion.V2c, community.Octets, trap.ToPdu(PduType.Trap, PendingSnmpRequest.RandomId()), null).Encode();
 
-    internal static byte[] Encode(UsmUser user, EngineMoment at, Notification trap) => Sealing.Seal(
-        user, at, user.Level, reportable: false, Question.RandomId(), V3Message.LargestSize,
-        new ScopedPdu(at.Engine.Octets.ToArray(), "", trap.ToPdu(PduType.Trap, Question.RandomId())));
+    internal static byte[] Encode(UsmUser user, EngineMoment at, Notification trap) => UsmMessageProtection.Seal(
+        user, at, user.Level, reportable: false, PendingSnmpRequest.RandomId(), V3Message.LargestSize,
+        new ScopedPdu(at.Engine.Octets.ToArray(), "", trap.ToPdu(PduType.Trap, PendingSnmpRequest.RandomId())));
 }

@@ -8,9 +8,9 @@ namespace ActorHa.Snmp.Traps;
 /// <param name="What">The notification, trusted as far as its version and user allow; null when it was dropped or is no news.</param>
 /// <param name="Answer">To be sent back: the answer to an inform, or a report; null where none is due.</param>
 /// <param name="Dropped">Why it was not trusted.</param>
-internal readonly record struct TrapTurn(TrapHeard? What, byte[]? Answer, DropReason? Dropped)
+internal readonly record struct TrapOutcome(TrapHeard? What, byte[]? Answer, DropReason? Dropped)
 {
-    public static TrapTurn Drop(DropReason why) => new(null, null, why);
+    public static TrapOutcome Drop(DropReason why) => new(null, null, why);
 }
 
 /// <summary>
@@ -40,37 +40,37 @@ internal sealed class TrapSession
     /// <summary>Engines whose clock is kept.</summary>
     public IReadOnlyCollection<EngineClock> Clocks => _clocks.Values;
 
-    public TrapTurn Hear(ReadOnlySpan<byte> datagram) => CommunityMessage.VersionOf(datagram) switch
+    public TrapOutcome Hear(ReadOnlySpan<byte> datagram) => CommunityMessage.VersionOf(datagram) switch
     {
         SnmpVersion.V3 => V3(datagram),
         SnmpVersion.V1 or SnmpVersion.V2c => Open(datagram),
-        _ => TrapTurn.Drop(DropReason.Malformed),
+        _ => TrapOutcome.Drop(DropReason.Malformed),
     };
 
-    private TrapTurn Open(ReadOnlySpan<byte> datagram)
+    private TrapOutcome Open(ReadOnlySpan<byte> datagram)
     {
-        if (!CommunityMessage.TryDecode(datagram, out var message, out _)) return TrapTurn.Drop(DropReason.Malformed);
+        if (!CommunityMessage.TryDecode(datagram, out var message, out _)) return TrapOutcome.Drop(DropReason.Malformed);
         if (!_communities.Any(c => c.Version == message.Version && c.Octets.AsSpan().SequenceEqual(message.Community)))
-            return TrapTurn.Drop(DropReason.UnknownUser);
-        if ((message.V1Trap ?? Notification.Of(message.Pdu!)) is not { } what) return TrapTurn.Drop(DropReason.WrongContent);
+            return TrapOutcome.Drop(DropReason.UnknownUser);
+        if ((message.V1Trap ?? Notification.Of(message.Pdu!)) is not { } what) return TrapOutcome.Drop(DropReason.WrongContent);
         var answer = message.Pdu is { Type: PduType.Inform } inform ? message with { Pdu = inform with { Type = PduType.Response } } : null;
-        return new TrapTurn(new TrapHeard(message.Version, what, null, false), answer?.Encode(), null);
+        return new TrapOutcome(new TrapHeard(message.Version, what, null, false), answer?.Encode(), null);
     }
 
-    private TrapTurn V3(ReadOnlySpan<byte> datagram)
+    private TrapOutcome V3(ReadOnlySpan<byte> datagram)
     {
-        if (!V3Message.TryDecode(datagram, out var message, out _)) return TrapTurn.Drop(DropReason.Malformed);
+        if (!V3Message.TryDecode(datagram, out var message, out _)) return TrapOutcome.Drop(DropReason.Malformed);
         // A reportable message is a request: an inform, or the discovery before one.
         return message.Has(MessageFlags.Reportable) || _self.Octets.SequenceEqual(message.Security.Engine)
             ? Informed(datagram)
             : Trap(message, datagram);
     }
 
-    private TrapTurn Informed(ReadOnlySpan<byte> datagram)
+    private TrapOutcome Informed(ReadOnlySpan<byte> datagram)
     {
         _informed = null;
         var answer = _informs.Answer(datagram);
-        return new TrapTurn(_informed, answer, _informed is null ? DropReason.WrongContent : null);
+        return new TrapOutcome(_informed, answer, _informed is null ? DropReason.WrongContent : null);
     }
 
     private Pdu? Inform(Pdu pdu, AgentUser who)
@@ -81,30 +81,30 @@ internal sealed class TrapSession
     }
 
     /// <summary>RFC 3414 section 3.2, for messages whose authoritative engine is the sender.</summary>
-    private TrapTurn Trap(V3Message message, ReadOnlySpan<byte> datagram)
+    private TrapOutcome Trap(V3Message message, ReadOnlySpan<byte> datagram)
     {
         var security = message.Security;
-        if (security.Engine.Length == 0) return TrapTurn.Drop(DropReason.WrongSource);
-        if (!_users.TryGetValue(security.User, out var user)) return TrapTurn.Drop(DropReason.UnknownUser);
-        if ((message.Flags & (MessageFlags.Auth | MessageFlags.Priv)) != user.Level) return TrapTurn.Drop(DropReason.WrongLevel);
+        if (security.Engine.Length == 0) return TrapOutcome.Drop(DropReason.WrongSource);
+        if (!_users.TryGetValue(security.User, out var user)) return TrapOutcome.Drop(DropReason.UnknownUser);
+        if ((message.Flags & (MessageFlags.Auth | MessageFlags.Priv)) != user.Level) return TrapOutcome.Drop(DropReason.WrongLevel);
         var (engine, signs) = (EngineId.Of(security.Engine), user.Auth != AuthProtocol.None);
         var keys = user.KeysFor(engine);
         if (signs)
         {
-            if (!Sealing.IsGenuine(datagram, message, keys)) return TrapTurn.Drop(DropReason.WrongDigest);
+            if (!UsmMessageProtection.IsGenuine(datagram, message, keys)) return TrapOutcome.Drop(DropReason.WrongDigest);
             user.Remember(keys);
             if (!_clocks.TryGetValue(engine, out var clock))
             {
                 if (_clocks.Count == MaxEngines) _clocks.Clear();
                 _clocks[engine] = clock = new EngineClock(engine, _time);
             }
-            if (clock.IsLate(security.Boots, security.Seconds)) return TrapTurn.Drop(DropReason.OutsideTimeWindow);
+            if (clock.IsLate(security.Boots, security.Seconds)) return TrapOutcome.Drop(DropReason.OutsideTimeWindow);
             clock.Hear(security.Boots, security.Seconds);
         }
-        if (!Sealing.TryOpen(message, keys, out var scoped, out _)) return TrapTurn.Drop(DropReason.DecryptionError);
+        if (!UsmMessageProtection.TryOpen(message, keys, out var scoped, out _)) return TrapOutcome.Drop(DropReason.DecryptionError);
         return scoped.Pdu.Type == PduType.Trap && Notification.Of(scoped.Pdu) is { } what
-            ? new TrapTurn(new TrapHeard(SnmpVersion.V3, what, new EngineMoment(engine, security.Boots, security.Seconds), signs), null,
+            ? new TrapOutcome(new TrapHeard(SnmpVersion.V3, what, new EngineMoment(engine, security.Boots, security.Seconds), signs), null,
                 null)
-            : TrapTurn.Drop(DropReason.WrongContent);
+            : TrapOutcome.Drop(DropReason.WrongContent);
     }
 }

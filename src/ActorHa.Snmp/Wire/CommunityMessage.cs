@@ -23,7 +23,7 @@ internal sealed record CommunityMessage(SnmpVersion Version, byte[] Community, P
             (message, why) = (Decode(datagram), null);
             return true;
         }
-        catch (Exception e) when (e is MalformedException or AsnContentException)
+        catch (Exception e) when (e is MalformedSnmpException or AsnContentException)
         {
             (message, why) = (null, e.Message);
             return false;
@@ -39,7 +39,7 @@ internal sealed record CommunityMessage(SnmpVersion Version, byte[] Community, P
             var body = outer.Nested(Sequence);
             return (SnmpVersion)body.Integer() is var version && Enum.IsDefined(version) ? version : null;
         }
-        catch (Exception e) when (e is MalformedException or AsnContentException)
+        catch (Exception e) when (e is MalformedSnmpException or AsnContentException)
         {
             return null;
         }
@@ -65,7 +65,8 @@ internal sealed record CommunityMessage(SnmpVersion Version, byte[] Community, P
         var body = outer.Nested(Sequence);
         outer.End("the message");
         var version = (SnmpVersion)body.Integer();
-        if (version is not (SnmpVersion.V1 or SnmpVersion.V2c)) throw new MalformedException($"SNMP version {(int)version}, not v1 or v2c");
+        if (version is not (SnmpVersion.V1 or SnmpVersion.V2c))
+            throw new MalformedSnmpException($"SNMP version {(int)version}, not v1 or v2c");
         var community = body.Content(OctetString).ToArray();
         if (version == SnmpVersion.V1 && body.NextTag == TrapV1)
         {
@@ -76,7 +77,7 @@ internal sealed record CommunityMessage(SnmpVersion Version, byte[] Community, P
         var pdu = PduCodec.Read(ref body);
         body.End("the PDU");
         if (version == SnmpVersion.V1 && pdu.Type is not (PduType.Get or PduType.GetNext or PduType.Response or PduType.Set))
-            throw new MalformedException($"SNMPv1 has no {pdu.Type}");
+            throw new MalformedSnmpException($"SNMPv1 has no {pdu.Type}");
         return new CommunityMessage(version, community, pdu, null);
     }
 
@@ -85,7 +86,7 @@ internal sealed record CommunityMessage(SnmpVersion Version, byte[] Community, P
         var body = reader.Nested(TrapV1);
         var enterprise = body.ObjectId();
         // agent-addr: whoever sent it may have written anything here; the datagram's own source is what counts.
-        if (body.Content(0x40).Length != 4) throw new MalformedException("an IpAddress has four octets");
+        if (body.Content(0x40).Length != 4) throw new MalformedSnmpException("an IpAddress has four octets");
         var generic = body.Integer(0, EnterpriseSpecific, "generic-trap");
         var specific = body.Integer();
         var upTime = (uint)body.Unsigned(0x43, 4);
@@ -97,10 +98,10 @@ internal sealed record CommunityMessage(SnmpVersion Version, byte[] Community, P
     private static Oid TrapOf(Oid enterprise, int generic, int specific)
     {
         if (generic != EnterpriseSpecific) return Notification.StandardTraps.With((uint)generic + 1);
-        if (specific < 0) throw new MalformedException($"specific-trap {specific} is out of range");
+        if (specific < 0) throw new MalformedSnmpException($"specific-trap {specific} is out of range");
         return enterprise.Length <= Oid.MaxArcs - 2
             ? enterprise.With(0, (uint)specific)
-            : throw new MalformedException("an enterprise that is too long");
+            : throw new MalformedSnmpException("an enterprise that is too long");
     }
 
     /// <summary>RFC 3584 section 3.2, for traps under their enterprise's 0 and for those of the standard.</summary>

@@ -13,7 +13,7 @@ internal static class PduCodec
     public static Pdu Read(ref BerReader reader)
     {
         var type = (PduType)reader.NextTag;
-        if (!Enum.IsDefined(type)) throw new MalformedException($"unknown PDU {(int)type:x2}");
+        if (!Enum.IsDefined(type)) throw new MalformedSnmpException($"unknown PDU {(int)type:x2}");
         var body = reader.Nested((byte)type);
         var requestId = body.Integer();
         var status = body.Integer();
@@ -30,7 +30,7 @@ internal static class PduCodec
         var binds = new List<VarBind>();
         while (!list.AtEnd)
         {
-            if (binds.Count == MaxBinds) throw new MalformedException("too many varbinds");
+            if (binds.Count == MaxBinds) throw new MalformedSnmpException("too many varbinds");
             var bind = list.Nested(Sequence);
             var name = bind.ObjectId();
             binds.Add(new VarBind(name, Value(ref bind)));
@@ -74,15 +74,15 @@ internal static class PduCodec
         0x80 => Bare(ref reader, 0x80, new SnmpValue.NoSuchObject()),
         0x81 => Bare(ref reader, 0x81, new SnmpValue.NoSuchInstance()),
         0x82 => Bare(ref reader, 0x82, new SnmpValue.EndOfMibView()),
-        var tag => throw new MalformedException($"a value of unknown type {tag:x2}"),
+        var tag => throw new MalformedSnmpException($"a value of unknown type {tag:x2}"),
     };
 
     private static SnmpValue Bare(ref BerReader reader, byte tag, SnmpValue value) =>
-        reader.Content(tag).IsEmpty ? value : throw new MalformedException($"type {tag:x2} has no content");
+        reader.Content(tag).IsEmpty ? value : throw new MalformedSnmpException($"type {tag:x2} has no content");
 
     private static SnmpValue.IpAddress Address(ReadOnlySpan<byte> content) => content.Length == 4
         ? new SnmpValue.IpAddress(System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(content))
-        : throw new MalformedException("an IpAddress has four octets");
+        : throw new MalformedSnmpException("an IpAddress has four octets");
 
     private static void Write(AsnWriter writer, SnmpValue value)
     {

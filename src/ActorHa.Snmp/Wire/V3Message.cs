@@ -60,7 +60,7 @@ internal sealed record V3Message(
             (message, why) = (Decode(datagram), null);
             return true;
         }
-        catch (Exception e) when (e is Wire.MalformedException or AsnContentException)
+        catch (Exception e) when (e is Wire.MalformedSnmpException or AsnContentException)
         {
             (message, why) = (null, e.Message);
             return false;
@@ -78,7 +78,7 @@ internal sealed record V3Message(
             if (reader.Left > mostFiller) reader.End("the scoped PDU");
             return true;
         }
-        catch (Exception e) when (e is Wire.MalformedException or AsnContentException)
+        catch (Exception e) when (e is Wire.MalformedSnmpException or AsnContentException)
         {
             (scoped, why) = (null, e.Message);
             return false;
@@ -90,17 +90,17 @@ internal sealed record V3Message(
         var outer = new Wire.BerReader(datagram);
         var body = outer.Nested(Sequence);
         outer.End("the message");
-        if (body.Integer() is var version and not 3) throw new Wire.MalformedException($"SNMP version {version}, not v3");
+        if (body.Integer() is var version and not 3) throw new Wire.MalformedSnmpException($"SNMP version {version}, not v3");
 
         var header = body.Nested(Sequence);
         var id = header.Integer(0, int.MaxValue, "msgID");
         var maxSize = header.Integer(484, int.MaxValue, "msgMaxSize");
         var flagOctets = header.Content(OctetString);
-        if (flagOctets.Length != 1) throw new Wire.MalformedException("msgFlags has one octet");
+        if (flagOctets.Length != 1) throw new Wire.MalformedSnmpException("msgFlags has one octet");
         var flags = (MessageFlags)(flagOctets[0] & 7);
         if ((flags & (MessageFlags.Auth | MessageFlags.Priv)) == MessageFlags.Priv)
-            throw new Wire.MalformedException("encrypted but not signed");
-        if (header.Integer() is var model and not Usm) throw new Wire.MalformedException($"security model {model}, not USM");
+            throw new Wire.MalformedSnmpException("encrypted but not signed");
+        if (header.Integer() is var model and not Usm) throw new Wire.MalformedSnmpException($"security model {model}, not USM");
         header.End("the header");
 
         var security = Parameters(body.Content(OctetString), datagram, out var macOffset);
@@ -117,11 +117,11 @@ internal sealed record V3Message(
         var reader = outer.Nested(Sequence);
         outer.End("the security parameters");
         var engine = reader.Content(OctetString);
-        if (engine.Length is not 0 and (< 5 or > 32)) throw new Wire.MalformedException("an engine id has 5 to 32 octets");
+        if (engine.Length is not 0 and (< 5 or > 32)) throw new Wire.MalformedSnmpException("an engine id has 5 to 32 octets");
         var boots = reader.Integer(0, int.MaxValue, "engine boots");
         var seconds = reader.Integer(0, int.MaxValue, "engine time");
         var user = reader.Content(OctetString);
-        if (user.Length > 32) throw new Wire.MalformedException("a user name has at most 32 octets");
+        if (user.Length > 32) throw new Wire.MalformedSnmpException("a user name has at most 32 octets");
         var mac = reader.Content(OctetString);
         datagram.Overlaps(mac, out macOffset);
         var salt = reader.Content(OctetString);

@@ -26,7 +26,7 @@ internal sealed class Sample(IActorRef audience) : StateMachineActor<Do>
 {
     private readonly List<ICancelable> _reminders = [];
 
-    protected override void Take(Do message)
+    protected override void OnMessage(Do message)
     {
         switch (message)
         {

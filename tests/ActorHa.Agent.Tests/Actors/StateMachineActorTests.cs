@@ -143,7 +143,7 @@ public sealed class StateMachineActorTests : IDisposable
     {
         public Unborn() => throw new InvalidDataException("no socket");
 
-        protected override void Take(Do message)
+        protected override void OnMessage(Do message)
         {
         }
     }

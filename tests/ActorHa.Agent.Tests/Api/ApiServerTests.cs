@@ -41,7 +41,7 @@ public sealed class ApiServerTests : IDisposable
     public async Task A_watchdog_drill_is_not_ordered_while_an_etcd_member_is_silent()
     {
         var drill = new FenceDrillCommand("rainbowdash", "test");
-        _readModel.Show(new Snapshot(ClusterState.Empty, JournalHead.Empty, 0, new View { Self = Self, Run = new("run") }, [], null));
+        _readModel.Publish(new DecisionSnapshot(ClusterState.Empty, JournalHead.Empty, 0, new View { Self = Self, Run = new("run") }, [], null));
         _alarms.Add(new("etcd-silent", "the etcd member of witness has not responded"));
         Assert.Equal(HttpStatusCode.OK, (await PostAsync(ApiContract.WatchdogDrill, drill)).Status);
         Assert.Empty(_engine.Told());
@@ -123,7 +123,7 @@ public sealed class ApiServerTests : IDisposable
         var who = new MemberIdentity(Self, "pony", true, new BootId(Guid.NewGuid().ToString()), new AgentRun("run"), [], "", "0");
         var gateway = new CommandGateway(TimeSpan.FromMilliseconds(100)) { Quorum = _engine };
         var beats = new HeartbeatCounters(0, 0, 0, 0, new Dictionary<BeatRefusal, long>());
-        var page = new StatusPage(who, _readModel, () => beats, _ => _alarms);
+        var page = new StatusBuilder(who, _readModel, () => beats, _ => _alarms);
         return new ApiServer(socket, "pony", page, _readModel, gateway, NullLoggerFactory.Instance);
     }
 }

@@ -45,7 +45,7 @@ public sealed class BodyTests : IAsyncLifetime, IDisposable
         var who = new MemberIdentity(new("applejack"), "pony", true, boot, new AgentRun("run"), [], "", "0");
         var gateway = new CommandGateway(TimeSpan.FromMilliseconds(1)) { Quorum = _engine };
         var beats = new HeartbeatCounters(0, 0, 0, 0, new Dictionary<BeatRefusal, long>());
-        var page = new StatusPage(who, readModel, () => beats, _ => []);
+        var page = new StatusBuilder(who, readModel, () => beats, _ => []);
         _server = new ApiServer(socket, "pony", page, readModel, gateway, NullLoggerFactory.Instance);
         _client = new HttpClient(new SocketsHttpHandler
         {

@@ -13,11 +13,11 @@ public sealed class ConfigRoutesTests
         var readModel = new ClusterReadModel();
         foreach (var (number, text) in new[] { (1, "first"), (2, "second") })
         {
-            var applied = new ConfigurationApplied(number, ConfigMark.For(number, text).Sha256, text, ClusterConfig.None, "ann");
+            var applied = new ConfigurationApplied(number, ConfigVersionHeader.For(number, text).Sha256, text, ClusterConfig.None, "ann");
             readModel.Keep(new JournalEntry(1, number, $"{number}", new("pve1"), default, "", "", [], "", "", [applied]), default);
         }
-        Assert.Equal("first", ConfigRoutes.Origin(readModel, new(readModel, null), ConfigMark.For(1, "first"), "pve1:/file")?.Text);
-        Assert.Null(ConfigRoutes.Origin(readModel, new(readModel, null), ConfigMark.For(1, "other"), "pve1:/file"));
+        Assert.Equal("first", ConfigRoutes.Origin(readModel, new(readModel, null), ConfigVersionHeader.For(1, "first"), "pve1:/file")?.Text);
+        Assert.Null(ConfigRoutes.Origin(readModel, new(readModel, null), ConfigVersionHeader.For(1, "other"), "pve1:/file"));
     }
 
     [Fact]
@@ -27,14 +27,14 @@ public sealed class ConfigRoutesTests
         var texts = Enumerable.Range(1, 4).Select(number => $"# {new string('x', 9000)}\n# version {number}\n").ToList();
         foreach (var text in texts)
         {
-            var mark = ConfigMark.For(state.ConfigNumber + 1, text);
+            var mark = ConfigVersionHeader.For(state.ConfigNumber + 1, text);
             var events = ConfigPatch.Shorten(state, [new ConfigurationApplied(mark.Number, mark.Sha256, text, ClusterConfig.None, "ann")]);
             state = state.Evolve(events, mark.Number);
             readModel.Keep(new JournalEntry(1, mark.Number, "", new("pve1"), default, "", "", [], "", "", events), default);
         }
 
-        readModel.Show(new(state, JournalHead.Empty, 0, new View { Self = new("pve1"), Run = new("run") }, [], null));
+        readModel.Publish(new(state, JournalHead.Empty, 0, new View { Self = new("pve1"), Run = new("run") }, [], null));
         Assert.Single(readModel.Configurations());
-        Assert.Equal(texts[1], ConfigRoutes.Origin(readModel, new(readModel, null), ConfigMark.For(2, texts[1]), "pve1:/file")?.Text);
+        Assert.Equal(texts[1], ConfigRoutes.Origin(readModel, new(readModel, null), ConfigVersionHeader.For(2, texts[1]), "pve1:/file")?.Text);
     }
 }

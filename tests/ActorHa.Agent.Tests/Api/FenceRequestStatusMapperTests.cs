@@ -64,7 +64,7 @@ public sealed class FenceRequestStatusMapperTests
         _state = _state.Evolve([next], index);
         _readModel.Keep(new JournalEntry(1, index, $"{index}", Self, at, "rule", "because", [], "", "", [next]), at);
         var view = new View { Self = Self, Run = Run };
-        _readModel.Show(new Snapshot(_state, new JournalHead(1, index, ""), index, view, [], null));
+        _readModel.Publish(new DecisionSnapshot(_state, new JournalHead(1, index, ""), index, view, [], null));
         return Page().Members.Single(m => m.Name == Host.Value).FenceRequest;
     }
 
@@ -72,6 +72,6 @@ public sealed class FenceRequestStatusMapperTests
     {
         var who = new MemberIdentity(Self, "pony", true, new BootId(""), Run, [], "", "0");
         var beats = new HeartbeatCounters(0, 0, 0, 0, new Dictionary<BeatRefusal, long>());
-        return new StatusPage(who, _readModel, () => beats, _ => []).Page();
+        return new StatusBuilder(who, _readModel, () => beats, _ => []).Build();
     }
 }

@@ -10,7 +10,7 @@ public sealed class LargeCommandTests
     [Fact]
     public void A_configuration_is_serialised_without_a_buffer_of_many_times_its_size()
     {
-        const int length = 8 * JournalCodec.MostBytes;
+        const int length = 8 * JournalCodec.MaxBytes;
         var command = new ApplyConfigCommand("\n" + new string('x', length), 1, "root");
 
         var before = GC.GetAllocatedBytesForCurrentThread();

@@ -84,9 +84,9 @@ public sealed class SituationTests
     {
         var view = new View { Self = Self, Run = new("run"), Quorate = true, Now = default(Instant) + TimeSpan.FromMinutes(silentMinutes) };
         view = view with { Peers = view.Peers.Add(Host, new() { Verdict = Verdict.Silent, Evidence = "", HeardAt = default(Instant) }) };
-        _readModel.Show(new(_state, new(1, _state.Index, ""), _state.Index, view, [new(Host.Value, "because", alarm)], null));
+        _readModel.Publish(new(_state, new(1, _state.Index, ""), _state.Index, view, [new(Host.Value, "because", alarm)], null));
         var who = new MemberIdentity(Self, "pony", true, new BootId(""), view.Run, [], "", "0");
         var beats = new HeartbeatCounters(0, 0, 0, 0, new Dictionary<BeatRefusal, long>());
-        return new StatusPage(who, _readModel, () => beats, now => RefusalAlarms.Of(now, _readModel)).Page();
+        return new StatusBuilder(who, _readModel, () => beats, now => RefusalAlarms.Of(now, _readModel)).Build();
     }
 }

@@ -28,8 +28,8 @@ public sealed class StatusPageTests
                 i == 2 ? "applejack is silent" : "mail has ended", [], "", "", []), DateTimeOffset.UnixEpoch);
         var state = PowerOnly.Site(Host, "192.0.2.7").With(Host, h =>
             h with { Request = new FenceRequest(new Epoch(5), new Incarnation(1), Self, null, 2, null, null, 0, 2, 0, 0) });
-        readModel.Show(
-            new Snapshot(state, new JournalHead(1, newest, ""), newest, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+        readModel.Publish(
+            new DecisionSnapshot(state, new JournalHead(1, newest, ""), newest, new View { Self = Self, Run = new AgentRun("run") }, [], null));
         Assert.Equal(because, ConfirmationStatusMapper.Of(Host.Value, readModel)!.Because);
     }
 
@@ -40,8 +40,8 @@ public sealed class StatusPageTests
         var state = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Joined = boot });
         state = new InventoryChanged(Host, boot, [web], []).Apply(state, 3);
         var readModel = new ClusterReadModel();
-        readModel.Show(new Snapshot(state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
-        var host = PageOf(readModel).Page().Members.Single(member => member.Name == Host.Value);
+        readModel.Publish(new DecisionSnapshot(state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+        var host = PageOf(readModel).Build().Members.Single(member => member.Name == Host.Value);
         Assert.Equal([new Ports.Api.UnmanagedGuestDto("proxmox", "105", "web", Running: true)], host.Unmanaged);
     }
 
@@ -54,8 +54,8 @@ public sealed class StatusPageTests
         state = state with { Config = state.Config with { Vms = state.Config.Vms.Add(left, vm).Add(other, vm) } };
         state = state.With(left, v => v with { Outside = new VmDeparture("was migrated away", 2) });
         var readModel = new ClusterReadModel();
-        readModel.Show(new Snapshot(state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
-        var outside = PageOf(readModel).Page().Vms.ToDictionary(listed => listed.Name, listed => listed.Outside);
+        readModel.Publish(new DecisionSnapshot(state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+        var outside = PageOf(readModel).Build().Vms.ToDictionary(listed => listed.Name, listed => listed.Outside);
         Assert.Equal(("was migrated away", null), (outside["left"], outside["other"]));
     }
 
@@ -70,11 +70,11 @@ public sealed class StatusPageTests
         foreach (var name in new[] { held, stopped }) state = state.With(name, v =>
             v with { Wanted = name == held, Stray = new StrayOrder(Host, state.Host(Host).Joined, new AgentRun("run"), 2) });
         var readModel = new ClusterReadModel();
-        readModel.Show(new Snapshot(state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+        readModel.Publish(new DecisionSnapshot(state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
         var page = PageOf(readModel);
         Assert.Equal(["held"], ConfirmationStatusMapper.Of(Host.Value, readModel)!.Vms);
         Assert.Equal(
-            "waits for applejack: a process without permission may still run there", page.Page().Vms.Single(v => v.Name == "held").Reason);
+            "waits for applejack: a process without permission may still run there", page.Build().Vms.Single(v => v.Name == "held").Reason);
     }
 
     [Fact]
@@ -90,9 +90,9 @@ public sealed class StatusPageTests
         foreach (var (past, reason) in cases)
         {
             var readModel = new ClusterReadModel();
-            readModel.Show(
-                new Snapshot(starting.Evolve([past], 3), new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = run }, [], null));
-            var vm = Assert.Single(PageOf(readModel).Page().Vms);
+            readModel.Publish(
+                new DecisionSnapshot(starting.Evolve([past], 3), new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = run }, [], null));
+            var vm = Assert.Single(PageOf(readModel).Build().Vms);
             Assert.Equal((Ports.Api.VmState.Waiting, false), (vm.State, vm.IsLost));
             Assert.Contains(reason, vm.Reason, StringComparison.Ordinal);
         }
@@ -105,7 +105,7 @@ public sealed class StatusPageTests
         var site = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Joined = life });
         var vm = new VmConfig(0, 64, true, [], 3, TimeSpan.Zero, TimeSpan.Zero, "qemu", "[]");
         site = site with { Config = site.Config with { Vms = site.Config.Vms.Add(db, vm).Add(mail, vm with { After = [db] }) } };
-        var page = Seeing(site.Evolve([new VmAssigned(mail, Host, life, new(1))], 2), v => v).Page();
+        var page = Seeing(site.Evolve([new VmAssigned(mail, Host, life, new(1))], 2), v => v).Build();
         Assert.Equal("waits for db to answer", page.Vms.Single(each => each.Name == "mail").Reason);
     }
 
@@ -115,7 +115,7 @@ public sealed class StatusPageTests
     {
         const string say = "witness: out of space; applejack: no answer";
         var page = Seeing(PowerOnly.Site(Host, "192.0.2.7"), v => v with { NotQuorateSince = default(Instant), VotersSay = say });
-        Assert.Equal($"no recent write was accepted: {say}", page.Page().QuorateDetail);
+        Assert.Equal($"no recent write was accepted: {say}", page.Build().QuorateDetail);
     }
 
     [Theory]
@@ -134,7 +134,7 @@ public sealed class StatusPageTests
         site = site with { Config = site.Config with { Vms = site.Config.Vms.Add(vm, config) } };
         site = site.With(vm, v => v with { Owner = new Owner(Host, new Incarnation(1)), Active = true });
         var member = Seeing(site, v => v with { Peers = v.Peers.Add(Host, PeerView.Unheard with { Verdict = verdict }) });
-        var seen = Assert.Single(member.Page().Vms);
+        var seen = Assert.Single(member.Build().Vms);
         Assert.Equal((state, "applejack", reason), (seen.State, seen.Host, seen.Reason));
     }
 
@@ -151,23 +151,23 @@ public sealed class StatusPageTests
         var entry = new JournalEntry(1, 4, "4", Self, DateTimeOffset.UnixEpoch, "stand-down", "it ends", [], "", "", [ended]);
         readModel.Keep(entry, DateTimeOffset.UnixEpoch);
         Refusal stands = new("applejack", "applejack is still not proven off by its fence device", AlarmKind.NotProvenOff);
-        readModel.Show(
-            new Snapshot(site, new JournalHead(1, 4, ""), 4, new View { Self = Self, Run = new AgentRun("run") }, [stands], null));
-        var page = PageOf(readModel).Page();
+        readModel.Publish(
+            new DecisionSnapshot(site, new JournalHead(1, 4, ""), 4, new View { Self = Self, Run = new AgentRun("run") }, [stands], null));
+        var page = PageOf(readModel).Build();
         Assert.Equal($"{stands.Because}; {reason}", Assert.Single(page.Alarms).Because);
         var protection = page.Members.Single(m => m.Name == "applejack").Protection!;
         Assert.Equal((false, $"it could not be powered off: {reason}"), (protection.Ready, protection.Detail));
     }
 
-    private static StatusPage Seeing(ClusterState state, Func<View, View> view)
+    private static StatusBuilder Seeing(ClusterState state, Func<View, View> view)
     {
         var readModel = new ClusterReadModel();
-        readModel.Show(
-            new Snapshot(state, new JournalHead(1, 3, ""), 3, view(new View { Self = Self, Run = new AgentRun("run") }), [], null));
+        readModel.Publish(
+            new DecisionSnapshot(state, new JournalHead(1, 3, ""), 3, view(new View { Self = Self, Run = new AgentRun("run") }), [], null));
         return PageOf(readModel);
     }
 
-    private static StatusPage PageOf(ClusterReadModel readModel) => new(
+    private static StatusBuilder PageOf(ClusterReadModel readModel) => new(
         new MemberIdentity(Self, "pony", true, new BootId(""), new AgentRun("run"), [], "", "0"), readModel,
         () => new HeartbeatCounters(0, 0, 0, 0, new Dictionary<BeatRefusal, long>()), now => RefusalAlarms.Of(now, readModel));
 }

@@ -33,7 +33,7 @@ public sealed class WatchdogAloneTests
         var s = Observing().With(A, h => h with { WatchdogDrilled = isDrilled ? new(timer, TimeSpan.FromSeconds(19.5), 1) : null });
         var watchdog = WatchdogStatusMapper.Of(s, A, _ => null)!;
         Assert.Equal((isDrilled, seconds), (WatchdogStatusMapper.Alone(s, AtB, A, watchdog).Ready, watchdog.FailoverSeconds));
-        var missing = ReadinessMapper.Of(s, AtB, 3, new(true, "", [], [])).Missing;
+        var missing = ProtectReadinessMapper.Of(s, AtB, 3, new(true, "", [], [])).Missing;
         Assert.Equal(!isDrilled, missing.Any(line => line.Contains("drill a --watchdog", StringComparison.Ordinal)));
         var forecast = ForecastMapper.Of(s, AtB, new([A, B, new("w")]), new(s.Config, [])).Hosts[0];
         Assert.Equal((null, isDrilled), (forecast.Obstacle, forecast.Caveat is null));
@@ -48,7 +48,7 @@ public sealed class WatchdogAloneTests
         {
             Findings = [new("watchdog-setup", "a", true, "there is no /dev/watchdog0", "run actorha watchdog setup")],
         };
-        var missing = ReadinessMapper.Of(Observing(), AtB, 3, new(true, "", [new("a", "0.3.0", "", word)], [])).Missing;
+        var missing = ProtectReadinessMapper.Of(Observing(), AtB, 3, new(true, "", [new("a", "0.3.0", "", word)], [])).Missing;
         Assert.Contains("a would start no VM, because there is no /dev/watchdog0: run actorha watchdog setup", missing);
     }
 

@@ -92,10 +92,10 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
         _say[A] = NotHere;
         var confirm = new ConfirmFence(A, "applejack", "ann");
         Assert.Equal(new CommandResult(false, "run the command on another member"),
-            await _orders[A].GiveAsync(ApiContract.FenceConfirm, "{}", confirm));
+            await _orders[A].IssueAsync(ApiContract.FenceConfirm, "{}", confirm));
         foreach (var path in new[] { ApiContract.FenceConfirm, ApiContract.JournalAccept, ApiContract.ConfigApply })
         {
-            var turn = await AskAsync<Turn>(new TicketRequested());
+            var turn = await AskAsync<ForwardingTicket>(new ForwardingTicketRequested());
             var answer = await AskAsync<CommandDecided>(new CommandForwarded(turn.Ticket, path, "{}"));
             Assert.Equal(new(false, $"{path} cannot be forwarded", null, Elsewhere: false), answer);
         }
@@ -106,10 +106,10 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
     public async Task A_ticket_is_valid_for_one_command_and_a_short_time()
     {
         _say[B] = new(true, "done", 19);
-        var order = new CommandForwarded((await AskAsync<Turn>(new TicketRequested())).Ticket, ApiContract.Power, Order);
+        var order = new CommandForwarded((await AskAsync<ForwardingTicket>(new ForwardingTicketRequested())).Ticket, ApiContract.Power, Order);
         Assert.True((await AskAsync<CommandDecided>(order)).Accepted);
         Assert.Equal(new(false, "it came too late", null, Elsewhere: true), await AskAsync<CommandDecided>(order));
-        var old = await AskAsync<Turn>(new TicketRequested());
+        var old = await AskAsync<ForwardingTicket>(new ForwardingTicketRequested());
         await Task.Delay(TimeSpan.FromSeconds(3.1));
         Assert.False((await AskAsync<CommandDecided>(order with { Ticket = old.Ticket })).Accepted);
         Assert.Equal(["rainbowdash: ann"], _asked);
@@ -165,7 +165,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
 
     private const string Order = """{"host":"applejack","action":"off","operator":"ann","force":false}""";
 
-    private Task<CommandResult> OffAsync(MemberName at) => _orders[at].GiveAsync(ApiContract.Power, Order, Read(ApiContract.Power, Order));
+    private Task<CommandResult> OffAsync(MemberName at) => _orders[at].IssueAsync(ApiContract.Power, Order, Read(ApiContract.Power, Order));
 
     private Task<T> AskAsync<T>(object message) => _guests[A].Room!.Find(B, "orders")!.Ask<T>(message, TimeSpan.FromSeconds(20));
 
@@ -179,7 +179,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
     {
         try
         {
-            await _guests[A].Room!.Find(member, "orders")!.Ask<Turn>(new TicketRequested(), TimeSpan.FromSeconds(2));
+            await _guests[A].Room!.Find(member, "orders")!.Ask<ForwardingTicket>(new ForwardingTicketRequested(), TimeSpan.FromSeconds(2));
             return true;
         }
         catch (AskTimeoutException)
@@ -214,6 +214,6 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
 
         public IEnumerable<ClusterMessageType> Messages => [];
 
-        public void MoveIn(ClusterContext context) => Room = context;
+        public void StartActors(ClusterContext context) => Room = context;
     }
 }

@@ -73,11 +73,11 @@ public sealed class DowningPolicyTests
     public void A_session_begins_when_the_journal_knows_this_boot_and_this_agent()
     {
         var me = _view with { Self = A, Boot = new BootId("here") };
-        Assert.Null(DowningPolicy.LifeOf(_state, me));
+        Assert.Null(DowningPolicy.IncarnationOf(_state, me));
         var joined = _state.With(A, h => h with { Boot = me.Boot });
-        Assert.Equal(new Incarnation(2), DowningPolicy.LifeOf(joined, me));
-        Assert.Null(DowningPolicy.LifeOf(joined, me with { Run = new AgentRun("next") }));
-        Assert.Equal(Incarnation.None, DowningPolicy.LifeOf(_state, _view with { Self = W, IsHost = false }));
+        Assert.Equal(new Incarnation(2), DowningPolicy.IncarnationOf(joined, me));
+        Assert.Null(DowningPolicy.IncarnationOf(joined, me with { Run = new AgentRun("next") }));
+        Assert.Equal(Incarnation.None, DowningPolicy.IncarnationOf(_state, _view with { Self = W, IsHost = false }));
     }
 
     [Fact]

@@ -58,7 +58,7 @@ public sealed class MemberStatusCollectorTests(ITestOutputHelper output)
         var state = new ClusterSystemState(1, "", peers) { Apart = None<long>().Add(A, since) };
         var seen = PeerView.Unheard with { Verdict = heard ? Verdict.Alive : Verdict.Silent };
         var view = new View { Self = B, Run = new AgentRun("run"), Peers = None<PeerView>().Add(A, seen) };
-        var known = new Snapshot(ClusterState.Empty, JournalHead.Empty, 0, view, [], null);
+        var known = new DecisionSnapshot(ClusterState.Empty, JournalHead.Empty, 0, view, [], null);
         var said =
             new MemberStatusCollector(B, OwnWordOf("1.0.0", () => known), () => known, () => state, hasCertificate).Alarms().ToList();
         const string Sentence =
@@ -83,24 +83,24 @@ public sealed class MemberStatusCollectorTests(ITestOutputHelper output)
                 .Add(new("mail"), new VmObservation(VmCondition.Running, new Epoch(1), 0, 7, "", now))
                 .Add(new("lists"), new VmObservation(VmCondition.Absent, null, 0, 0, "", now)),
         };
-        var known = new Snapshot(ClusterState.Empty, JournalHead.Empty, 0, view, [], null);
-        var word = OwnWordOf("1.2.3", () => known, pki.Make("rainbowdash").CertificateFile).Say();
+        var known = new DecisionSnapshot(ClusterState.Empty, JournalHead.Empty, 0, view, [], null);
+        var word = OwnWordOf("1.2.3", () => known, pki.Make("rainbowdash").CertificateFile).Report();
         Assert.Equal(("1.2.3", "witness", "mail"), (word.Version, Assert.Single(word.Hears), Assert.Single(word.Vms)));
         Assert.Equal(new("applejack", true, "reads on", 7000, 3), Assert.Single(word.Checks));
         Assert.Equal(new("3.4.23", true, 1.3, 8, 4096), word.Etcd);
         Assert.InRange(word.CertificateEnds!.Value, DateTimeOffset.UtcNow.AddDays(100), DateTimeOffset.UtcNow.AddDays(200));
     }
 
-    private static MemberStatusCollector WordsOf(SiteBench bench, MemberName member, Func<Snapshot?> known)
+    private static MemberStatusCollector WordsOf(SiteBench bench, MemberName member, Func<DecisionSnapshot?> known)
     {
         var number = member == A ? 1 : member == B ? 2 : 3;
-        ClusterSystemState Now() => bench.Find(member)?.Now ?? ClusterSystemState.Out("not started");
+        ClusterSystemState Now() => bench.Find(member)?.Now ?? ClusterSystemState.NotJoined("not started");
         return new MemberStatusCollector(member, OwnWordOf($"1.0.{number}", known), known, Now, hasCertificate: true);
     }
 
     private static ImmutableSortedDictionary<MemberName, T> None<T>() => ImmutableSortedDictionary<MemberName, T>.Empty;
 
-    private static LocalStatusProvider OwnWordOf(string version, Func<Snapshot?> known, string? certificate = null) =>
+    private static LocalStatusProvider OwnWordOf(string version, Func<DecisionSnapshot?> known, string? certificate = null) =>
         new(version, known, new Figures(), certificate);
 
     private sealed class Figures : IStoreFigures

@@ -75,7 +75,7 @@ public sealed class SiteBench : IAsyncDisposable
     /// <summary>All of these are in one cluster, and nobody else is.</summary>
     public Task TogetherAsync(params MemberName[] members) => UntilAsync(
         $"{string.Join(", ", members)} to be together",
-        () => members.All(m => this[m].Now.Line == Register.Line && CompanyOf(m).SetEquals(members)));
+        () => members.All(m => this[m].Now.Generation == Register.Line && CompanyOf(m).SetEquals(members)));
 
     /// <summary>The members that a member reaches, including itself; empty if it has not joined.</summary>
     public HashSet<MemberName> CompanyOf(MemberName member)
@@ -104,7 +104,7 @@ public sealed class SiteBench : IAsyncDisposable
     private AgentRun RunOf(MemberName member) => AgentRun.Of(new Version(1, 0, 0), $"run{_runs.GetValueOrDefault(member)}");
 
     /// <summary>The state of a member's decision loop.</summary>
-    public Snapshot Known(MemberName self)
+    public DecisionSnapshot Known(MemberName self)
     {
         var state = ClusterState.Empty with
         {
@@ -119,7 +119,7 @@ public sealed class SiteBench : IAsyncDisposable
         foreach (var host in new[] { A, B })
             state = state.With(host, h => h with { Boot = new BootId(host.Value), Joined = new Incarnation(1) });
         var view = new View { Self = self, Run = RunOf(self), IsHost = self != W, Boot = new BootId(self.Value), Quorate = true };
-        return new Snapshot(Journal(state), JournalHead.Empty, 0, view, [], null);
+        return new DecisionSnapshot(Journal(state), JournalHead.Empty, 0, view, [], null);
     }
 
     private static ImmutableSortedDictionary<MemberName, IPEndPoint> FreePorts()

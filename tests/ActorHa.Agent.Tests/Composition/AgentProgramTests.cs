@@ -75,7 +75,7 @@ public sealed class AgentProgramTests : IDisposable
         var who = new MemberIdentity(settings.Name, "pony", false, new BootId($"{Guid.NewGuid()}"), new AgentRun("run"), [], "", "0");
         var logs = NullLoggerFactory.Instance;
         var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
-        var parts = RealParts.Build(settings, logs) with { DecorateJob = FailOnce };
+        var parts = ProductionDrivers.Build(settings, logs) with { DecorateJob = FailOnce };
         await using var agent = new AgentHost(settings, who, parts, logs, new SystemdNotifier(), lifetime);
         await agent.StartAsync(CancellationToken.None);
 

@@ -17,7 +17,7 @@ public sealed class HandOverTests
     private TimeSpan _patience;
 
     private Task Run(bool accepted) =>
-        new HandOver(() => Volatile.Read(ref _held), _guests, more => _patience = more, _time).RunAsync(accepted);
+        new ShutdownHandover(() => Volatile.Read(ref _held), _guests, more => _patience = more, _time).RunAsync(accepted);
 
     private async Task LaterAsync(double seconds)
     {
@@ -76,7 +76,7 @@ public sealed class HandOverTests
     [InlineData(false, false)] // no majority
     public async Task Guests_are_shut_down_directly_if_no_release_can_be_recorded(bool accepted, bool handsOff)
     {
-        _held = _held! with { HandsOff = handsOff };
+        _held = _held! with { CannotRelease = handsOff };
         var leaves = Run(accepted);
         await LaterAsync(100);
         Assert.Equal([(Mail, TimeSpan.FromMinutes(3)), (new VmName("lists"), TimeSpan.FromSeconds(10))], _guests.Asked);
@@ -96,7 +96,7 @@ public sealed class HandOverTests
         var state = ClusterState.Empty.With(self, h => h with { Joined = new Incarnation(1) }).With(Mail, v =>
             v with { Owner = new Owner(self, new Incarnation(1)) });
         var quorate = true;
-        var leaves = new HandOver(() => OwnedVms.By(self, state, new View { Self = self, Run = new AgentRun("run"),
+        var leaves = new ShutdownHandover(() => OwnedVms.By(self, state, new View { Self = self, Run = new AgentRun("run"),
             Quorate = Volatile.Read(ref quorate) }), _guests, more => _patience = more, _time).RunAsync(accepted: true);
         await LaterAsync(5);
         Assert.Empty(_guests.Asked);

@@ -10,7 +10,7 @@ public sealed class LineFormatterTests
     private static string Written(LogLevel level, string text, Exception? failure = null)
     {
         var to = new StringWriter();
-        new LineFormatter().Write(new LogEntry<string>(level, "quorum", new EventId(100), text, failure, (state, _) => state), null, to);
+        new LogLineFormatter().Write(new LogEntry<string>(level, "quorum", new EventId(100), text, failure, (state, _) => state), null, to);
         return to.ToString();
     }
 

@@ -30,7 +30,7 @@ public sealed class WorkerActorsTests
     {
         await using var stage = new CrewStage(new PowerOnly());
         var state = PowerOnly.Site(Peer, "192.0.2.7");
-        stage.WorkerActors.Know(
+        stage.WorkerActors.UpdateState(
             state with { Config = state.Config with { Timers = state.Config.Timers with { Beat = TimeSpan.FromMilliseconds(20) } } });
         // At the pace it starts with sixty beats would take two minutes.
         await Eventually.True(() => stage.Beats.Counters.Sent >= 60, "it beats fifty times a second");
@@ -44,8 +44,8 @@ public sealed class WorkerActorsTests
         await using var stage = new CrewStage(
             new PowerOnly { Reading = () => { Interlocked.Increment(ref asked); return Task.FromResult(PowerReading.Unknown("")); } });
         var state = PowerOnly.Site(Peer, "192.0.2.7");
-        stage.WorkerActors.Know(state with { Config = state.Config with { Hosts = state.Config.Hosts.Clear() } });
-        stage.WorkerActors.Know(state with { ConfigNumber = 2 });
+        stage.WorkerActors.UpdateState(state with { Config = state.Config with { Hosts = state.Config.Hosts.Clear() } });
+        stage.WorkerActors.UpdateState(state with { ConfigNumber = 2 });
         await Eventually.True(() => Volatile.Read(ref asked) > 0, "nothing is heard of it: its power is asked");
     }
 
@@ -54,8 +54,8 @@ public sealed class WorkerActorsTests
     public async Task A_fencer_that_fails_ends_the_agent()
     {
         await using var stage = new CrewStage(new PowerOnly(), new Broken("fencer"));
-        stage.WorkerActors.Know(PowerOnly.Site(Peer, "192.0.2.7"));
-        stage.WorkerActors.Obey(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(
+        stage.WorkerActors.UpdateState(PowerOnly.Site(Peer, "192.0.2.7"));
+        stage.WorkerActors.Dispatch(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(
             Peer, new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false)) });
         Assert.Equal($"fencer-{Peer}", (await Eventually.Done(stage.Escalated)).Actor);
     }
@@ -65,12 +65,12 @@ public sealed class WorkerActorsTests
     public async Task An_order_to_kill_all_vms_withdraws_the_fence_orders()
     {
         await using var stage = new CrewStage(new PowerOnly { Off = () => new SwitchAnswer(SwitchResult.Answered, "") });
-        stage.WorkerActors.Know(PowerOnly.Site(Peer, "192.0.2.7"));
-        stage.WorkerActors.Obey(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(
+        stage.WorkerActors.UpdateState(PowerOnly.Site(Peer, "192.0.2.7"));
+        stage.WorkerActors.Dispatch(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(
             Peer, new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false)) });
-        stage.WorkerActors.Obey(Orders.Nothing with { KillAll = true });
+        stage.WorkerActors.Dispatch(Orders.Nothing with { KillAll = true });
         // Skip the other actors' messages. The probe times out if the report never comes.
-        while (await stage.Mind.NextAsync<object>() is not FencerSaid { Report: { Outcome: FencerOutcome.StoodDown, Switch: 7 } })
+        while (await stage.Mind.NextAsync<object>() is not FenceProgressReported { Report: { Outcome: FencerOutcome.StoodDown, Switch: 7 } })
             Assert.False(stage.Escalated.IsCompleted);
     }
 
@@ -80,17 +80,17 @@ public sealed class WorkerActorsTests
     {
         var hypervisor = new Searched { Silent = true };
         await using var stage = new CrewStage(new PowerOnly(), hypervisor: hypervisor);
-        stage.WorkerActors.Know(PowerOnly.Site(Peer, "192.0.2.7").With(Mail, v => v));
+        stage.WorkerActors.UpdateState(PowerOnly.Site(Peer, "192.0.2.7").With(Mail, v => v));
         await stage.HearAsync(m => m is VmStatusReported { Seen.Condition: VmCondition.Unknown });
-        stage.WorkerActors.Obey(
+        stage.WorkerActors.Dispatch(
             Orders.Nothing with { Vms = Orders.Nothing.Vms.Add(Mail, new VmOrder(VmMode.Start, new Epoch(5), 7, "", TimeSpan.Zero)) });
         hypervisor.Silent = false;
-        stage.WorkerActors.Obey(Orders.Nothing with { KillAll = true });
+        stage.WorkerActors.Dispatch(Orders.Nothing with { KillAll = true });
         await stage.HearAsync(m => m is VmStatusReported { Seen.Condition: VmCondition.Absent });
         // Once more: what follows from the first search has been done then.
-        stage.WorkerActors.Obey(Orders.Nothing with { KillAll = true });
-        await stage.HearAsync(m => m is WellSaid { Well: true });
-        await stage.HearAsync(m => m is WellSaid { Well: true });
+        stage.WorkerActors.Dispatch(Orders.Nothing with { KillAll = true });
+        await stage.HearAsync(m => m is HostHealthReported { Well: true });
+        await stage.HearAsync(m => m is HostHealthReported { Well: true });
         Assert.Equal(0, hypervisor.Starts);
     }
 
@@ -99,7 +99,7 @@ public sealed class WorkerActorsTests
     public async Task A_supervisor_that_fails_ends_the_agent()
     {
         await using var stage = new CrewStage(new PowerOnly(), new Broken("vm", times: 1), new Searched());
-        stage.WorkerActors.Know(PowerOnly.Site(Peer, "192.0.2.7").With(Mail, v => v));
+        stage.WorkerActors.UpdateState(PowerOnly.Site(Peer, "192.0.2.7").With(Mail, v => v));
         Assert.Equal($"vm-{Mail}", (await Eventually.Done(stage.Escalated)).Actor);
     }
 
@@ -156,7 +156,7 @@ public sealed class WorkerActorsTests
 
         public TestProbe Mind { get; }
 
-        public Task<Escalation> Escalated => _stage.Mind.Escalated;
+        public Task<FatalActorFailure> Escalated => _stage.Mind.Escalated;
 
         public HeartbeatThread Beats { get; }
 

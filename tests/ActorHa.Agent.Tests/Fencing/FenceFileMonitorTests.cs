@@ -17,7 +17,7 @@ public sealed class FenceFileMonitorTests
     public async Task An_installed_agent_and_a_corrected_password_work_without_a_restart()
     {
         using var root = new TempFolder();
-        var (host, applejack) = (new Host(root.Path, (_, _) => null), new MemberName("applejack"));
+        var (host, applejack) = (new LocalMachine(root.Path, (_, _) => null), new MemberName("applejack"));
         var files = new SetupFiles(host);
         var authority = Certificates.NewAuthority("office", DateTimeOffset.UtcNow);
         var self = MemberAddress.At("witness", IPAddress.Parse("192.0.2.13"));
@@ -28,9 +28,9 @@ public sealed class FenceFileMonitorTests
         var state = PowerOnly.Site(applejack, "192.0.2.7");
         var options = ImmutableSortedDictionary<string, string>.Empty.Add("agent", "fence_ipmilan").Add("secrets", "password");
         state = state with { Config = state.Config with { Devices = state.Config.Devices.SetItem("ipmi", new("fence-agent", options)) } };
-        await using var registry = new DeviceRegistry(secrets) { AgentFolder = host.At("/usr/sbin") };
+        await using var registry = new FenceDeviceRegistry(secrets) { AgentFolder = host.At("/usr/sbin") };
         await using var plugs = new FencePlugs(registry.Make);
-        plugs.Know(state);
+        plugs.UpdateState(state);
         var checks = 0;
         var monitor = new FenceFileMonitor(host, secrets, plugs, () => checks++);
         async Task<(int, Power)> LookAsync()

@@ -17,7 +17,7 @@ public sealed class FencePlugsTests
         var print = Arming.Fingerprint(state, Host);
         if (armed) state = state.With(Host, h => h with { Armed = print });
         await using var bench = new FencePlugs((_, _, _) => device);
-        bench.Know(state);
+        bench.UpdateState(state);
         return await bench.CheckAsync(Host, print, alive, TimeSpan.FromSeconds(1), new Instant(0), default);
     }
 
@@ -65,7 +65,7 @@ public sealed class FencePlugsTests
         var print = Arming.Fingerprint(state, Host);
         await using var bench = new FencePlugs((_, _, plug) => new PowerOnly { Says = new ProtectionCheck(
             plug == "ready", $"it is {plug}", TimeSpan.FromMilliseconds(plug == "ready" ? 7 : 9)) { Wrong = plug == "wrong" } });
-        bench.Know(armed ? state.With(Host, h => h with { Armed = print }) : state);
+        bench.UpdateState(armed ? state.With(Host, h => h with { Armed = print }) : state);
         var protection = await bench.CheckAsync(Host, print, alive: true, TimeSpan.FromSeconds(1), new Instant(0), default);
         Assert.Equal((ready, wrong, $"it is {first} | it is {second}"), (protection.Ready, protection.Wrong, protection.Detail));
         Assert.Equal(ready ? TimeSpan.FromMilliseconds(7) : null, protection.RoundTrip);
@@ -80,7 +80,7 @@ public sealed class FencePlugsTests
         device.Checking = () => ++asked == 1 ? first.Task : Task.FromResult(well);
         var state = PowerOnly.Site(Host, "192.0.2.7");
         await using var bench = new FencePlugs((_, _, _) => device);
-        bench.Know(state);
+        bench.UpdateState(state);
         Task<Protection> Begin() =>
             bench.CheckAsync(Host, Arming.Fingerprint(state, Host), true, TimeSpan.FromSeconds(1), new Instant(0), default);
         var (one, two) = (Begin(), Begin());

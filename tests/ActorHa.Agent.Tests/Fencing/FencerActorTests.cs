@@ -14,9 +14,9 @@ public sealed class FencerActorTests
     private static readonly MemberName Host = new("applejack");
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    private static Walk Seen(Verdict verdict) => new(new TargetSeen(PeerView.Unheard with { Verdict = verdict }));
+    private static ExecutorInput Seen(Verdict verdict) => new(new TargetSeen(PeerView.Unheard with { Verdict = verdict }));
 
-    private static async Task<bool> Ready(TestProbe quorum) => (await quorum.NextAsync<ProtectionSaid>()).Protection.Ready;
+    private static async Task<bool> Ready(TestProbe quorum) => (await quorum.NextAsync<ProtectionReported>()).Protection.Ready;
 
     [Fact]
     public async Task Fencing_is_checked_as_soon_as_the_host_is_heard()
@@ -24,7 +24,7 @@ public sealed class FencerActorTests
         var time = new FakeTimeProvider();
         using var stage = new ActorTestBed(time);
         await using var bench = new FencePlugs((_, _, _) => new PowerOnly { Shown = Power.On });
-        bench.Know(PowerOnly.Site(Host, "192.0.2.7"));
+        bench.UpdateState(PowerOnly.Site(Host, "192.0.2.7"));
         var quorum = stage.CreateTestProbe("quorum");
         var fencer = Begin(stage, bench, quorum);
         await quorum.NoneForAsync(0.9 * Second, time, stage);
@@ -44,7 +44,7 @@ public sealed class FencerActorTests
         var time = new FakeTimeProvider();
         using var stage = new ActorTestBed(time);
         await using var bench = new FencePlugs((_, _, _) => new PowerOnly { Shown = Power.Off });
-        bench.Know(PowerOnly.Site(Host, "192.0.2.7"));
+        bench.UpdateState(PowerOnly.Site(Host, "192.0.2.7"));
         var quorum = stage.CreateTestProbe("quorum");
         var fencer = Begin(stage, bench, quorum);
         for (var look = 0; look < 3; look++)
@@ -69,11 +69,11 @@ public sealed class FencerActorTests
         var answer = new TaskCompletionSource<PowerReading>();
         await using var bench = new FencePlugs((_, _, _) =>
             new PowerOnly { Shown = Power.On, Reading = () => { Interlocked.Increment(ref asked); return answer.Task; } });
-        bench.Know(PowerOnly.Site(Host, "192.0.2.7"));
+        bench.UpdateState(PowerOnly.Site(Host, "192.0.2.7"));
         var quorum = stage.CreateTestProbe("quorum");
         var watcher = stage.CreateTestProbe("watcher");
         var fencer = Begin(stage, bench, quorum);
-        for (var i = 0; i < 3; i++) fencer.Tell(new PowerWanted(watcher));
+        for (var i = 0; i < 3; i++) fencer.Tell(new PowerReadingRequested(watcher));
         // What comes behind them has been done.
         fencer.Tell(new CheckProtection());
         await Ready(quorum);
@@ -82,7 +82,7 @@ public sealed class FencerActorTests
         Assert.Equal(1, Volatile.Read(ref asked));
         answer.SetResult(new PowerReading(Power.Off, "device", "off"));
         Assert.Equal(Power.Off, (await watcher.NextAsync<PowerAnswered>()).Reading.Power);
-        fencer.Tell(new PowerWanted(watcher));
+        fencer.Tell(new PowerReadingRequested(watcher));
         await watcher.NextAsync<PowerAnswered>();
         Assert.Equal(2, Volatile.Read(ref asked));
     }
@@ -107,7 +107,7 @@ public sealed class FencerActorTests
                 return Volatile.Read(ref held)?.Task ?? Task.FromResult(on);
             },
         });
-        bench.Know(PowerOnly.Site(Host, "192.0.2.7"));
+        bench.UpdateState(PowerOnly.Site(Host, "192.0.2.7"));
         var timers = new Timers();
         var quorum = stage.CreateTestProbe("quorum");
         var fencer = Begin(stage, bench, quorum);
@@ -124,8 +124,8 @@ public sealed class FencerActorTests
             }
             await SettledAsync();
         }
-        fencer.Tell(new Walk(new FenceTarget(new Incarnation(1), 1, timers, false)));
-        fencer.Tell(new Walk(
+        fencer.Tell(new ExecutorInput(new FenceTarget(new Incarnation(1), 1, timers, false)));
+        fencer.Tell(new ExecutorInput(
             new FenceOrdered(new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: true, Listen: false))));
         await LaterAsync(timers.Settle * 1.5);
         Assert.Equal(1, offs);
@@ -152,13 +152,13 @@ public sealed class FencerActorTests
         var offs = 0;
         await using var bench = new FencePlugs((_, _, _) =>
             new PowerOnly { Off = () => { Interlocked.Increment(ref offs); return new SwitchAnswer(SwitchResult.Answered, ""); } });
-        bench.Know(PowerOnly.Site(Host, "192.0.2.7"));
+        bench.UpdateState(PowerOnly.Site(Host, "192.0.2.7"));
         var quorum = stage.CreateTestProbe("quorum");
         Func<PeerView?> newest = () => PeerView.Unheard with { Verdict = Verdict.Alive };
         var fencer = Begin(stage, bench, quorum, newest);
-        fencer.Tell(new Walk(
+        fencer.Tell(new ExecutorInput(
             new FenceOrdered(new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: true, Listen: false))));
-        Assert.Equal(FencerOutcome.StoodDown, (await quorum.NextAsync<FencerSaid>()).Report.Outcome);
+        Assert.Equal(FencerOutcome.StoodDown, (await quorum.NextAsync<FenceProgressReported>()).Report.Outcome);
         Assert.Equal(0, offs);
     }
 
@@ -188,13 +188,13 @@ public sealed class FencerActorTests
                 return Volatile.Read(ref answer).Task;
             },
         });
-        bench.Know(site);
+        bench.UpdateState(site);
         var timers = new Timers();
         var quorum = stage.CreateTestProbe("quorum");
         var watcher = stage.CreateTestProbe("watcher");
         var fencer = Begin(stage, bench, quorum);
-        fencer.Tell(new Walk(new FenceTarget(new Incarnation(1), 2, timers, false)));
-        fencer.Tell(new Walk(
+        fencer.Tell(new ExecutorInput(new FenceTarget(new Incarnation(1), 2, timers, false)));
+        fencer.Tell(new ExecutorInput(
             new FenceOrdered(new FenceOrder(7, new Epoch(5), new Incarnation(1), 1, SwitchOn: false, StandDown: false, Listen: false))));
         Task RestAsync() => Eventually.True(
             () => stage.Mind.Unfinished == Volatile.Read(ref asked) - answered,
@@ -205,7 +205,7 @@ public sealed class FencerActorTests
             await Eventually.True(() => Volatile.Read(ref asked) > answered, "the second level is asked");
             for (var look = 0; look < 3; look++)
             {
-                fencer.Tell(new PowerWanted(watcher));
+                fencer.Tell(new PowerReadingRequested(watcher));
                 Assert.Equal(first, (await watcher.NextAsync<PowerAnswered>()).Reading.Power);
                 await RestAsync();
                 time.Advance(timers.Settle * 0.6);
@@ -216,7 +216,7 @@ public sealed class FencerActorTests
             time.Advance(timers.Settle * 1.1);
         }
         await RestAsync();
-        var said = quorum.Told().OfType<FencerSaid>().Select(f => f.Report.Outcome);
+        var said = quorum.Told().OfType<FenceProgressReported>().Select(f => f.Report.Outcome);
         Assert.Equal(proven ? [FencerOutcome.Proven] : [], said);
     }
 

@@ -30,7 +30,7 @@ public sealed class WatchdogControllerTests : IDisposable
     private WatchdogReport Turn(WatchdogMode mode, double until = 1000, WatchdogConfig? config = null)
     {
         _order = new(mode, config ?? Config, Sec(10), new Instant(Sec(until).Ticks), "a test says so");
-        return _hand.Turn();
+        return _hand.Step();
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class WatchdogControllerTests : IDisposable
             () => _now);
         _device.Dispose();
         _device.Acts.Clear();
-        Assert.Equal(report, next.Turn());
+        Assert.Equal(report, next.Step());
         Assert.Equal(["open", "set 10"], _device.Acts);
     }
 
@@ -176,7 +176,7 @@ public sealed class WatchdogControllerTests : IDisposable
         Turn(WatchdogMode.Feed);
         Turn(WatchdogMode.Release);
         _order = _order with { Mode = WatchdogMode.Hold, Timeout = Sec(15), Releases = 1 };
-        var report = _hand.Turn();
+        var report = _hand.Step();
         Assert.Equal((WatchdogCondition.Live, Sec(15), 1), (report.Condition, report.Timeout, report.Releases));
         Turn(WatchdogMode.Release);
         Assert.Equal(["open", "set 10", "set 600", "set 15", "set 600"], _device.Acts);
@@ -187,7 +187,7 @@ public sealed class WatchdogControllerTests : IDisposable
     {
         var before = Turn(WatchdogMode.Feed);
         _order = _order with { Mode = WatchdogMode.Hold, Releases = 1 };
-        Assert.Equal(before with { Releases = 1 }, _hand.Turn());
+        Assert.Equal(before with { Releases = 1 }, _hand.Step());
     }
 
     [Fact]
@@ -195,7 +195,7 @@ public sealed class WatchdogControllerTests : IDisposable
     {
         _device.Most = Sec(100);
         _order = new(WatchdogMode.Hold, Config, Sec(90), default, "a test says so");
-        _hand.Turn();
+        _hand.Step();
         Turn(WatchdogMode.Release);
         Turn(WatchdogMode.Release);
         Assert.Equal(["open", "set 90", "feed"], _device.Acts);

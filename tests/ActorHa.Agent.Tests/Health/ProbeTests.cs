@@ -12,7 +12,7 @@ namespace ActorHa.Agent.Tests.Health;
 public sealed class ProbeTests : IDisposable
 {
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30), Short = TimeSpan.FromSeconds(1);
-    private readonly Probes _probes = new(hypervisor: null);
+    private readonly HealthProbeRunner _probes = new(hypervisor: null);
 
     public void Dispose() => _probes.Dispose();
 

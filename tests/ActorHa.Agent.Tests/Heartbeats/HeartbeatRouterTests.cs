@@ -63,7 +63,7 @@ public sealed class HeartbeatRouterTests : IDisposable
     [Fact]
     public async Task The_stall_timeout_comes_from_the_configuration()
     {
-        _hub.Know(new Timers { MindTimeout = TimeSpan.FromSeconds(61) });
+        _hub.UpdateTimers(new Timers { MindTimeout = TimeSpan.FromSeconds(61) });
         Hear(A, 7, mindAgeMs: 60_000);
         await _ofA.NextAsync<BeatHeard>();
         Hear(W, 5, sees: (Boot, 6));
@@ -74,7 +74,7 @@ public sealed class HeartbeatRouterTests : IDisposable
     [Fact]
     public async Task A_heartbeat_carries_the_newest_entry_ever_seen_to_the_watcher()
     {
-        _readModel.Show(new Snapshot(ClusterState.Empty, new JournalHead(1, 7, "hash"), 9,
+        _readModel.Publish(new DecisionSnapshot(ClusterState.Empty, new JournalHead(1, 7, "hash"), 9,
             new View { Self = new MemberName("rainbowdash"), Run = new AgentRun("run") }, [], null));
         var beat = new Beat();
         _hub.Fill(ref beat);
@@ -88,7 +88,7 @@ public sealed class HeartbeatRouterTests : IDisposable
 
     private void Hear(MemberName from, long sequence, (Guid Boot, long Sequence)? sees = null, uint mindAgeMs = 0)
     {
-        var beat = new Beat { Sender = WireName.Of(from), Boot = Boot, Sequence = sequence, MindAgeMs = mindAgeMs };
+        var beat = new Beat { Sender = WireName.Of(from), Boot = Boot, Sequence = sequence, DecisionLoopAgeMs = mindAgeMs };
         if (sees is { } s)
             Assert.True(beat.TryAddSighting(new Sighting(WireName.Of(A), WireIds.PrefixOf(s.Boot), Incarnation.None, s.Sequence, 10)));
         _hub.Heard(beat, MonotonicClock.System.Now);

@@ -19,7 +19,7 @@ public class HeartbeatThreadTests
         var (beat, at) = b.LastOf(a)!.Value;
         Assert.Equal(new Incarnation(3), beat.Incarnation);
         Assert.Equal(WireIds.Of(a.Boot), beat.Boot);
-        Assert.Equal((BeatHealth.HypervisorOk, 7u, 11L), (beat.Health, beat.MindAgeMs, beat.JournalPosition));
+        Assert.Equal((BeatHealth.HypervisorOk, 7u, 11L), (beat.Health, beat.DecisionLoopAgeMs, beat.JournalPosition));
         Assert.True(at <= MonotonicClock.System.Now);
         var echo = b.Told(a, b)!.Value;
         Assert.Equal(WireIds.PrefixOf(WireIds.Of(b.Boot)), echo.BootPrefix);
@@ -102,8 +102,8 @@ public class HeartbeatThreadTests
         using var b = new Member("rainbowdash");
         a.Heart.Start([new HeartbeatPeer(b.Name, b.Heart.Local)]);
         b.Heart.Start([new HeartbeatPeer(a.Name, a.Heart.Local)]);
-        a.Heart.Know(new Timers { Beat = TimeSpan.FromMilliseconds(20) }, _ => Incarnation.None);
-        b.Heart.Know(new Timers { Beat = TimeSpan.FromMilliseconds(200) }, _ => Incarnation.None);
+        a.Heart.Update(new Timers { Beat = TimeSpan.FromMilliseconds(20) }, _ => Incarnation.None);
+        b.Heart.Update(new Timers { Beat = TimeSpan.FromMilliseconds(200) }, _ => Incarnation.None);
         await Eventually.True(() => b.Heart.Counters.Sent >= 3, "b beats");
         var (quick, slow) = (a.Heart.Counters.Sent, b.Heart.Counters.Sent);
         await Eventually.True(() => a.Heart.Counters.Sent >= quick + 20, "a beats twenty times");
@@ -118,7 +118,7 @@ public class HeartbeatThreadTests
         using var stranger = new Stranger();
         var boot = Guid.NewGuid();
         a.Heart.Start([new HeartbeatPeer(new MemberName("rainbowdash"), stranger.Local)]);
-        a.Heart.Know(new Timers(), _ => new Incarnation(5));
+        a.Heart.Update(new Timers(), _ => new Incarnation(5));
         var heard = 0;
         a.OnHeard = _ => Interlocked.Increment(ref heard);
         var good = Stranger.Beat("rainbowdash", 100, boot, incarnation: 5);

@@ -51,7 +51,7 @@ internal sealed class Member : IHeartbeatSource, IHeartbeatSink, IDisposable
         _before = allocated;
         beat.Incarnation = new Incarnation(Incarnation);
         beat.Health = BeatHealth.HypervisorOk;
-        beat.MindAgeMs = 7;
+        beat.DecisionLoopAgeMs = 7;
         beat.JournalPosition = 11;
     }
 

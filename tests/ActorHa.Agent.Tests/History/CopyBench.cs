@@ -15,10 +15,10 @@ internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(1);
     private static readonly ArchiveTiming Quick = new()
     {
-        Settle = TimeSpan.Zero,
-        Calm = TimeSpan.FromMilliseconds(5),
+        StartDelay = TimeSpan.Zero,
+        ArchiveDelay = TimeSpan.FromMilliseconds(5),
         RetryFirst = TimeSpan.FromMilliseconds(50),
-        RetryMost = TimeSpan.FromMilliseconds(200),
+        MaxRetryPause = TimeSpan.FromMilliseconds(200),
         StateEvery = 50,
     };
 
@@ -29,7 +29,7 @@ internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
     public HistoryDatabase Database { get; } = database;
 
     /// <summary>Longest pause after a try that failed.</summary>
-    public TimeSpan RetryMost { get; init; } = Quick.RetryMost;
+    public TimeSpan RetryMost { get; init; } = Quick.MaxRetryPause;
 
     public ClusterReadModel ClusterReadModel { get; } = new();
 
@@ -51,7 +51,7 @@ internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
     public CopyBench Start(string cluster = "pony")
     {
         _engine = new LocalActorSystem(NullLogger.Instance, TimeProvider.System);
-        var pace = Quick with { RetryMost = RetryMost };
+        var pace = Quick with { MaxRetryPause = RetryMost };
         Copy = new JournalArchiver(
             Database, cluster, _engine.Actors, new MemoryJournalStore(Journal), ClusterReadModel, pace, NullLogger.Instance);
         _runs = Copy.RunAsync(_stop.Token);
@@ -82,7 +82,7 @@ internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
     /// <summary>Publishes the current state.</summary>
     public void Show()
     {
-        ClusterReadModel.Show(new Snapshot(State, Head, Head.Index, new View { Self = Applejack, Run = new("run") }, [], ReadOnly));
+        ClusterReadModel.Publish(new DecisionSnapshot(State, Head, Head.Index, new View { Self = Applejack, Run = new("run") }, [], ReadOnly));
         Copy?.Wake();
     }
 
@@ -111,7 +111,7 @@ internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
     /// <summary>Waits until all is copied, and holds it against the journal.</summary>
     public async Task CopiedAsync()
     {
-        await Eventually.True(() => Copy!.Standing is { Fault: null } s && s.Index == Head.Index, $"entry {Head.Index} is copied");
+        await Eventually.True(() => Copy!.Status is { Fault: null } s && s.Index == Head.Index, $"entry {Head.Index} is copied");
         using var connection = Database.Open();
         var id = $"journal-{Head.Lineage}";
         Assert.Equal(Head.Index, connection.Scalar<long>("select count(*) from journal where persistence_id = @id", ("id", id)));

@@ -28,7 +28,7 @@ public sealed class HistoryGapTests
         await next.WriteAsync(40, index => index is 40 or 50 ? new CheckpointTaken() : new HostReleased(CopyBench.Applejack, "ann"));
         next.Journal.DeleteBefore(40);
         next.Start();
-        await Eventually.True(() => next.Copy!.Standing is { Fault: null, Index: 60 }, "the rest is copied");
+        await Eventually.True(() => next.Copy!.Status is { Fault: null, Index: 60 }, "the rest is copied");
 
         next.ClusterReadModel.Keep((await next.EntriesAsync())[^1], default);
         var answer = new HistoryQueryService(next.ClusterReadModel, database).Find(new(100));

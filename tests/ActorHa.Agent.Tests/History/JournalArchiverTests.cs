@@ -40,7 +40,7 @@ public sealed class JournalArchiverTests : IDisposable
         await (await bench.WriteAsync(60)).CopiedAsync();
         foreach (var file in Directory.GetFiles(_folder.Path, SqliteHistory.FileName + andBeside)) File.Delete(file);
         await bench.WriteAsync(5);
-        await Eventually.True(() => File.Exists(_file.Name) && bench.Copy!.Standing is { Index: 65, Fault: null }, "it is whole again");
+        await Eventually.True(() => File.Exists(_file.Name) && bench.Copy!.Status is { Index: 65, Fault: null }, "it is whole again");
         await bench.CopiedAsync();
         Assert.Equal(65, Count("journal"));
     }
@@ -52,7 +52,7 @@ public sealed class JournalArchiverTests : IDisposable
         await File.WriteAllTextAsync(file, "");
         var copy = new SqliteHistory(Path.Combine(file, "below"));
         await using var bench = new CopyBench(copy) { RetryMost = TimeSpan.FromMilliseconds(1) }.Start();
-        await Eventually.True(() => bench.Copy!.Standing.Fault is not null, "it says what is wrong");
+        await Eventually.True(() => bench.Copy!.Status.Fault is not null, "it says what is wrong");
         // Some hundred tries: its end tells whether it was still at it.
         await Task.Delay(500);
     }
@@ -149,7 +149,7 @@ public sealed class JournalArchiverTests : IDisposable
         bench.ReadOnly = "another journal";
         await bench.WriteAsync(10);
         await Task.Delay(200);
-        Assert.Equal(10, bench.Copy!.Standing.Index);
+        Assert.Equal(10, bench.Copy!.Status.Index);
         bench.ReadOnly = null;
         bench.Show();
         await bench.CopiedAsync();
@@ -162,8 +162,8 @@ public sealed class JournalArchiverTests : IDisposable
         using var disk = new SmallDisk(_folder.Path, "1m");
         await using var bench = new CopyBench(_file).Start();
         await bench.WriteAsync(3000);
-        await Eventually.True(() => bench.Copy!.Standing.Fault is not null, "the disk is full");
-        Assert.Contains("disk is full", bench.Copy!.Standing.Fault, StringComparison.Ordinal);
+        await Eventually.True(() => bench.Copy!.Status.Fault is not null, "the disk is full");
+        Assert.Contains("disk is full", bench.Copy!.Status.Fault, StringComparison.Ordinal);
         disk.Grow("50m");
         await bench.CopiedAsync();
     }

@@ -21,12 +21,12 @@ public sealed class PostgresHistoryTests
         using var server = new PostgresServer();
         await using var bench = new CopyBench(Of(server, "applejack")).Start();
         await bench.WriteAsync(100);
-        await Eventually.True(() => bench.Copy!.Standing.Fault is not null, "there is no server");
+        await Eventually.True(() => bench.Copy!.Status.Fault is not null, "there is no server");
         server.Start();
         await bench.CopiedAsync();
         server.Stop();
         await bench.WriteAsync(100);
-        await Eventually.True(() => bench.Copy!.Standing.Fault is not null, "the server is gone");
+        await Eventually.True(() => bench.Copy!.Status.Fault is not null, "the server is gone");
         server.Start();
         await bench.CopiedAsync();
     }
@@ -60,7 +60,7 @@ public sealed class PostgresHistoryTests
             busy.Execute("lock table journal in exclusive mode");
             await bench.WriteAsync(100);
             await Task.Delay(500);
-            Assert.Equal(10, bench.Copy!.Standing.Index);
+            Assert.Equal(10, bench.Copy!.Status.Index);
         }
         await bench.CopiedAsync();
     }

@@ -57,5 +57,5 @@ public sealed class SnapshotLoaderTests : IDisposable
         Assert.Null(Read());
     }
 
-    private StateCopied? Read() => new SnapshotLoader(_file, _readModel, NullLogger.Instance).Read();
+    private SnapshotOffered? Read() => new SnapshotLoader(_file, _readModel, NullLogger.Instance).Read();
 }

@@ -8,11 +8,11 @@ public sealed class ClonedGuestTests : IDisposable
 {
     private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("actorha-hook-");
     private readonly List<string> _calls = [];
-    private readonly Host _host;
+    private readonly LocalMachine _host;
 
     public ClonedGuestTests()
     {
-        _host = new Host(_root.FullName, (_, words) =>
+        _host = new LocalMachine(_root.FullName, (_, words) =>
         {
             _calls.Add(string.Join(' ', words));
             return null;
@@ -64,7 +64,7 @@ public sealed class ClonedGuestTests : IDisposable
     private void Manage(params string[] ids)
     {
         var (hook, list) = (new ProxmoxHook(_host), _host.At("/list"));
-        new ManagedList(list).Write(ids.Select(id => new ManagedVm("proxmox", id, $"vm{id}", "", "a")), _ => true);
+        new ManagedVmList(list).Write(ids.Select(id => new ManagedVm("proxmox", id, $"vm{id}", "", "a")), _ => true);
         if (!hook.Look(list).IsInstalled) hook.On(new HookSettings("proxmox", list, "/permits", "/socket", ["actorha"]), []);
         if (hook.Look(list).IsToFinish) hook.Finish(list);
     }

@@ -54,7 +54,7 @@ public sealed class HookInstallerTests
     {
         var root = Directory.CreateTempSubdirectory("actorha-hook-");
         List<string> calls = [];
-        var host = new Host(root.FullName, (program, words) =>
+        var host = new LocalMachine(root.FullName, (program, words) =>
         {
             calls.Add($"{program} {string.Join(' ', words)}");
             return null;
@@ -63,7 +63,7 @@ public sealed class HookInstallerTests
         Directory.CreateDirectory(host.At("/etc/pve/qemu-server"));
         File.WriteAllText(host.At("/etc/pve/qemu-server/101.conf"), "name: mail\n");
         File.WriteAllText(host.At("/etc/pve/storage.cfg"), "dir: local\n\tpath /var/lib/vz\n\tcontent iso,backup\n");
-        new ManagedList(list).Write([new("proxmox", "101", "mail", "applejack", "applejack")], _ => true);
+        new ManagedVmList(list).Write([new("proxmox", "101", "mail", "applejack", "applejack")], _ => true);
         SiteDto Site() => new(true, "", [Word("applejack", true), Word("rainbowdash", isElsewhere)], []);
         var installer = new HookInstaller(list, [hook], () => Hosts, () => Task.FromResult(Site()), NullLogger.Instance)
         {
@@ -90,7 +90,7 @@ public sealed class HookInstallerTests
     public async Task Libvirts_hook_is_installed_unless_it_was_declined()
     {
         var root = Directory.CreateTempSubdirectory("actorha-hook-");
-        var host = new Host(root.FullName, (_, _) => null);
+        var host = new LocalMachine(root.FullName, (_, _) => null);
         var (hook, list) = (new LibvirtHook(host), host.At("/list"));
         Directory.CreateDirectory(host.At("/etc/libvirt"));
         var site = new SiteDto(true, "", [], []);
@@ -104,7 +104,7 @@ public sealed class HookInstallerTests
 
         hook.Off();
         Assert.True(installer.IsDue(hook.Look(list)));
-        new ManagedList(list).Write([new("libvirt", "mail", "mail", "", "applejack")], _ => true);
+        new ManagedVmList(list).Write([new("libvirt", "mail", "mail", "", "applejack")], _ => true);
         await installer.LookAsync();
         Assert.True(hook.Look(list).IsOn && !installer.IsDue(hook.Look(list)));
         root.Delete(recursive: true);

@@ -12,7 +12,7 @@ public sealed class HookRequestsTests
     public async Task A_request_that_hangs_without_a_majority_is_refused_with_that_reason()
     {
         var never = new TaskCompletionSource<AnswerCommand>();
-        var requests = new HookRequests(new AnyHypervisor(), _ => never.Task, TimeProvider.System) { IsQuorate = () => false };
+        var requests = new HookRequestHandler(new AnyHypervisor(), _ => never.Task, TimeProvider.System) { IsQuorate = () => false };
         var result = await requests.AnswerAsync(new HookRequestCommand("mail", new HookCall("proxmox", "start", 1, "")));
         Assert.False(result.Accepted);
         Assert.Contains("not quorate", result.Because);

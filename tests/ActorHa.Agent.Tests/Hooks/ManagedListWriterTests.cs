@@ -134,10 +134,10 @@ public sealed class ManagedListWriterTests : IDisposable
         Learn(state with { Observation = new Observation(1) });
         await Eventually.True(() => keeper.IsFresh, "the empty list is fresh");
         // The decision loop shows its state before its turn ends.
-        readModel.Show(new Snapshot(state, new JournalHead(1, 2, "b"), 2, View(quorate: true), [], null));
+        readModel.Publish(new DecisionSnapshot(state, new JournalHead(1, 2, "b"), 2, View(quorate: true), [], null));
         Assert.Equal(0, keeper.ConfigNumber);
 
-        keeper.Turned();
+        keeper.OnLoopRan();
         await Eventually.True(() => keeper.ConfigNumber == 1, "it has the number");
         Assert.Equal("mail\n\napplejack\n", TextOf("hook/proxmox/101"));
         Learn(state, quorate: false);
@@ -153,7 +153,7 @@ public sealed class ManagedListWriterTests : IDisposable
         await Eventually.True(() => keeper.Fault is not null, "it is said");
         Assert.False(File.Exists(At("permits/trusted")));
         Assert.Equal("state-not-kept", Assert.Single(keeper.Alarms).Name);
-        Assert.Equal(keeper.Fault, keeper.Say().Stale);
+        Assert.Equal(keeper.Fault, keeper.Report().Stale);
         File.Delete(At("hook"));
         await HasAsync("proxmox/101", "mail\n\napplejack\n");
         await Eventually.True(() => keeper.Fault is null, "it is over");
@@ -165,9 +165,9 @@ public sealed class ManagedListWriterTests : IDisposable
     {
         var folders = new HookFolders(At("hook"), At("permits"));
         var silent = new ManagedListWriter(Applejack, readModel, folders, [new Deaf { For = TimeSpan.FromSeconds(10) }]);
-        Assert.Empty(silent.Say().Hypervisors);
-        await Eventually.True(() => keeper.Say().Hypervisors.Count == 1, "the other one is heard");
-        Assert.Equal(new HookDto("deaf", false, false, 0, "no hook"), keeper.Say().Hypervisors[0]);
+        Assert.Empty(silent.Report().Hypervisors);
+        await Eventually.True(() => keeper.Report().Hypervisors.Count == 1, "the other one is heard");
+        Assert.Equal(new HookDto("deaf", false, false, 0, "no hook"), keeper.Report().Hypervisors[0]);
     }
 
     private string At(string path) => Path.Combine(folder.Path, path);
@@ -179,8 +179,8 @@ public sealed class ManagedListWriterTests : IDisposable
 
     private void Learn(ClusterState state, bool quorate = true, string? readOnly = null)
     {
-        readModel.Show(new Snapshot(state, new JournalHead(1, 1, "a"), 1, View(quorate), [], readOnly));
-        keeper.Turned();
+        readModel.Publish(new DecisionSnapshot(state, new JournalHead(1, 1, "a"), 1, View(quorate), [], readOnly));
+        keeper.OnLoopRan();
     }
 
     private static View View(bool quorate) => new() { Self = Applejack, Run = new AgentRun("run"), Quorate = quorate };

@@ -28,7 +28,7 @@ public sealed class FailoverReporterTests
             "lists runs on rainbowdash after 0.5 s; mail runs on rainbowdash after 1.0 s; applejack is silent; applejack is proven off",
             item.Text);
         // Members of 0.2.0 derive the same key.
-        Assert.Equal(($"recovery/1/{proof}", NoticeNames.Recovery, false), (item.Key, item.Name, item.Lasts));
+        Assert.Equal(($"recovery/1/{proof}", NotificationNames.Recovery, false), (item.Key, item.Name, item.Lasts));
         Assert.Empty(Read(minutes: 10));
     }
 
@@ -53,13 +53,13 @@ public sealed class FailoverReporterTests
         _story.Record(Rainbowdash, "", new VmWaiting(Mail, "waits for memory"));
         Assert.Empty(Read(minutes: 1));
         var down = Assert.Single(Read(minutes: 1));
-        Assert.Equal(NoticeNames.VmDown, down.Name);
+        Assert.Equal(NotificationNames.VmDown, down.Name);
         Assert.Equal("mail does not run; applejack lost power; lists runs on rainbowdash again", down.Headline);
         Assert.StartsWith("mail does not run (waits for memory)", down.Text, StringComparison.Ordinal);
         Assert.Empty(Read(minutes: 60));
         _story.Starts(Mail, Rainbowdash);
         var up = Assert.Single(Read());
-        Assert.Equal((NoticeNames.Recovery, "mail runs on rainbowdash again; applejack lost power"), (up.Name, up.Headline));
+        Assert.Equal((NotificationNames.Recovery, "mail runs on rainbowdash again; applejack lost power"), (up.Name, up.Headline));
         Assert.NotEqual(down.Key, up.Key);
     }
 
@@ -85,7 +85,7 @@ public sealed class FailoverReporterTests
         _story.Starts(Mail, Applejack);
         Assert.Equal("mail does not answer; its guest had failed on applejack", Assert.Single(Read(minutes: 3)).Headline);
         _story.Answers(Mail, 1);
-        Assert.Equal(NoticeNames.Recovery, Assert.Single(Read()).Name);
+        Assert.Equal(NotificationNames.Recovery, Assert.Single(Read()).Name);
     }
 
     [Theory]
@@ -184,7 +184,7 @@ public sealed class FailoverReporterTests
         var item = Assert.Single(Read());
         Assert.Equal(
             "[pony] recovered: customer-100, customer-101, customer-102 and 197 more run on rainbowdash again; applejack lost power",
-            NoticeText.Title(Channel.Alarm with { Kind = NotificationKind.Recovery, Headline = item.Headline }));
+            NotificationText.Title(Channel.Alarm with { Kind = NotificationKind.Recovery, Headline = item.Headline }));
         Assert.InRange(item.Text.Length, 100, 2000);
     }
 

@@ -73,7 +73,7 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
     [InlineData(60, 1)]
     public void An_alarm_that_ends_while_the_agent_restarts_is_resolved_unless_that_took_long(int minutes, int notifications)
     {
-        var file = new NotifiedFile(_folder.Path, _time);
+        var file = new SentNotificationsFile(_folder.Path, _time);
         var member = Member(SiteBench.A);
         TurnAlone(member, turns: 12);
         file.Save(member.Coordinator.Told);
@@ -125,12 +125,12 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
         _story.Starts(JournalStory.Mail, JournalStory.Applejack);
         _story.Starts(JournalStory.Lists, JournalStory.Applejack);
         foreach (var entry in _story.Unread()) member.ReadModel.Keep(entry, _story.Now);
-        member.ReadModel.Show(Snapshot(_story.State));
+        member.ReadModel.Publish(Snapshot(_story.State));
         TurnAlone(member, turns: 12);
         var notice = Assert.Single(_sent);
-        Assert.Equal("[pony] recovered: lists, mail run on applejack again; applejack rebooted unexpectedly", NoticeText.Title(notice));
-        Assert.Equal(notice.Headline, NoticeText.Body(notice)[0]);
-        Assert.EndsWith("actorha history --evidence", NoticeText.Body(notice)[^1], StringComparison.Ordinal);
+        Assert.Equal("[pony] recovered: lists, mail run on applejack again; applejack rebooted unexpectedly", NotificationText.Title(notice));
+        Assert.Equal(notice.Headline, NotificationText.Body(notice)[0]);
+        Assert.EndsWith("actorha history --evidence", NotificationText.Body(notice)[^1], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -140,7 +140,7 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
         Member(SiteBench.A).Outbox.Put([Channel.Alarm], ["ops"]);
         var member = Member(SiteBench.A, hasRead: false);
         TurnAlone(member, turns: 12);
-        member.ReadModel.Show(Snapshot(_story.State));
+        member.ReadModel.Publish(Snapshot(_story.State));
         TurnAlone(member, turns: 1);
         Assert.Equal(Channel.Alarm, Assert.Single(_sent));
     }
@@ -219,13 +219,13 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
     private TestMember Member(MemberName name, bool hasRead = true)
     {
         var readModel = new ClusterReadModel();
-        readModel.Show(Snapshot(hasRead ? _story.State : ClusterState.Empty), hasRead);
+        readModel.Publish(Snapshot(hasRead ? _story.State : ClusterState.Empty), hasRead);
         var folder = Directory.CreateDirectory(Path.Combine(_folder.Path, name.Value)).FullName;
-        var outbox = new Outbox(folder, SendAsync, _time, new ListLogger());
+        var outbox = new NotificationOutbox(folder, SendAsync, _time, new ListLogger());
         return new(name, readModel, outbox, new NotificationCoordinator(name, "pony", readModel, () => _alarms, outbox, _time));
     }
 
-    private Snapshot Snapshot(ClusterState state) => new(
+    private DecisionSnapshot Snapshot(ClusterState state) => new(
         state, JournalHead.Empty with { Index = _story.Index }, 0, new View { Self = SiteBench.A, Run = new AgentRun("run") }, [], null);
 
     private Task<IReadOnlyList<RefusedRecipient>> SendAsync(string target, NotifyConfig way, Notice notice, CancellationToken cancel)
@@ -235,5 +235,5 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
         return Task.FromResult<IReadOnlyList<RefusedRecipient>>([]);
     }
 
-    private sealed record TestMember(MemberName Name, ClusterReadModel ReadModel, Outbox Outbox, NotificationCoordinator Coordinator);
+    private sealed record TestMember(MemberName Name, ClusterReadModel ReadModel, NotificationOutbox Outbox, NotificationCoordinator Coordinator);
 }

@@ -29,16 +29,16 @@ public sealed class NotificationSchedulerTests
         var alarm = Unprotected with { Subject = "applejack" };
         Step(15, ("witness", [alarm]));
         Step(60, ("witness", []));
-        Assert.Equal("[pony] ALARM: applejack is not protected", NoticeText.Title(_sent[0]));
-        Assert.Equal("To see what to do, run: actorha alarm not-protected", NoticeText.Body(_sent[0])[^1]);
-        Assert.Equal("[pony] resolved: not-protected (applejack) has ended", NoticeText.Title(_sent[1]));
-        Assert.StartsWith("Resolved: not-protected (applejack) has ended.", NoticeText.Body(_sent[1])[0], StringComparison.Ordinal);
+        Assert.Equal("[pony] ALARM: applejack is not protected", NotificationText.Title(_sent[0]));
+        Assert.Equal("To see what to do, run: actorha alarm not-protected", NotificationText.Body(_sent[0])[^1]);
+        Assert.Equal("[pony] resolved: not-protected (applejack) has ended", NotificationText.Title(_sent[1]));
+        Assert.StartsWith("Resolved: not-protected (applejack) has ended.", NotificationText.Body(_sent[1])[0], StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_vm_that_is_down_is_sent_as_an_alarm() => Assert.Equal(
         ["Alarm mail does not run"],
-        Step(90, ("witness", [new NotificationItem("recovery/1/17/down", NoticeNames.VmDown, "mail does not run", Lasts: false)])));
+        Step(90, ("witness", [new NotificationItem("recovery/1/17/down", NotificationNames.VmDown, "mail does not run", Lasts: false)])));
 
     [Fact]
     public void A_brief_alarm_is_not_notified() =>

@@ -73,7 +73,7 @@ public sealed class OutboxTests : IDisposable
     {
         _folder.File("notices.json", "{ half");
         var log = new ListLogger();
-        Assert.Equal(0, new Outbox(_folder.Path, SendAsync, _time, log).Waiting);
+        Assert.Equal(0, new NotificationOutbox(_folder.Path, SendAsync, _time, log).Waiting);
         Assert.Contains("notices.json: queued notifications cannot be saved", Assert.Single(log.Lines), StringComparison.Ordinal);
     }
 
@@ -93,7 +93,7 @@ public sealed class OutboxTests : IDisposable
     {
         var ways = new Dictionary<string, NotifyConfig> { ["ops"] = Channel.Of("mail", ("to.0", "ann"), ("to.1", "bob")) };
         _down.Add("bob");
-        var outbox = new Outbox(_folder.Path, MailAsync, _time, new ListLogger());
+        var outbox = new NotificationOutbox(_folder.Path, MailAsync, _time, new ListLogger());
         outbox.Put([Notice("1"), Notice("2")], ["ops"]);
         await outbox.SendAsync(ways, default);
         await outbox.SendAsync(ways, default);
@@ -116,7 +116,7 @@ public sealed class OutboxTests : IDisposable
     public async Task A_mail_of_which_every_recipient_is_refused_stays_queued()
     {
         IReadOnlyList<RefusedRecipient> all = [new("ann", "554 relay access denied", IsTemporary: false)];
-        var outbox = new Outbox(_folder.Path, (_, _, _, _) => Task.FromResult(all), _time, new ListLogger());
+        var outbox = new NotificationOutbox(_folder.Path, (_, _, _, _) => Task.FromResult(all), _time, new ListLogger());
         outbox.Put([Notice("1")], ["ops"]);
         await outbox.SendAsync(new Dictionary<string, NotifyConfig> { ["ops"] = Channel.Of("mail", ("to.0", "ann")) }, default);
         Assert.Equal((1, "the server refused ann (554 relay access denied)"), (outbox.Waiting, Assert.Single(outbox.Refusing).Why));
@@ -130,7 +130,7 @@ public sealed class OutboxTests : IDisposable
         {
             if (turn % 7 == 0 && turn < 84) outbox.Put(Enumerable.Range(turn, 4).Select(i => Notice($"<{i}>")), ["ops"]);
             if (turn == 30)
-                outbox.Put([Notice("mail runs") with { Kind = NotificationKind.Recovery, Name = NoticeNames.Recovery }], ["ops"]);
+                outbox.Put([Notice("mail runs") with { Kind = NotificationKind.Recovery, Name = NotificationNames.Recovery }], ["ops"]);
             await outbox.SendAsync(Ways, default);
             if (turn == 30) Assert.Equal("ops mail runs", _taken[^1]);
             _time.Advance(TimeSpan.FromSeconds(5));
@@ -148,10 +148,10 @@ public sealed class OutboxTests : IDisposable
     {
         Notice About(string topic, NotificationKind kind) => Notice($"{topic} {kind}") with { Topic = topic, Kind = kind };
         Notice[] storm = [About("a", NotificationKind.Alarm), About("b", NotificationKind.Alarm), About("a", NotificationKind.End)];
-        var summary = StormPolicy.Summarise(storm);
-        Assert.Equal("[pony] ALARM: b Alarm (summary of 3 notifications: 1 active, 1 resolved)", NoticeText.Title(summary));
-        Assert.Equal(["00:00:00 ALARM: b Alarm", "00:00:00 resolved: a End"], NoticeText.Body(summary).Skip(2).Take(2));
-        Assert.Equal(NotificationKind.End, StormPolicy.Summarise([.. storm, About("b", NotificationKind.End)]).Kind);
+        var summary = NotificationRateLimiter.Summarise(storm);
+        Assert.Equal("[pony] ALARM: b Alarm (summary of 3 notifications: 1 active, 1 resolved)", NotificationText.Title(summary));
+        Assert.Equal(["00:00:00 ALARM: b Alarm", "00:00:00 resolved: a End"], NotificationText.Body(summary).Skip(2).Take(2));
+        Assert.Equal(NotificationKind.End, NotificationRateLimiter.Summarise([.. storm, About("b", NotificationKind.End)]).Kind);
     }
 
     [Fact]
@@ -161,12 +161,12 @@ public sealed class OutboxTests : IDisposable
             [{"Target":"ops","Notice":{"Id":"i","Cluster":"pony","Member":"w","Kind":3,"Name":"recovery","Text":"mail runs",
               "At":"2026-01-02T03:04:05+00:00","Title":"[pony] recovered: mail runs"}}]
             """);
-        Assert.Equal("[pony] recovered: mail runs", NoticeText.Title(Assert.Single(New().Queued).Notice));
+        Assert.Equal("[pony] recovered: mail runs", NotificationText.Title(Assert.Single(New().Queued).Notice));
     }
 
     private int _tries;
 
-    private Outbox New() => new(_folder.Path, SendAsync, _time, new ListLogger());
+    private NotificationOutbox New() => new(_folder.Path, SendAsync, _time, new ListLogger());
 
     private Task<IReadOnlyList<RefusedRecipient>> SendAsync(string target, NotifyConfig way, Notice notice, CancellationToken cancel)
     {

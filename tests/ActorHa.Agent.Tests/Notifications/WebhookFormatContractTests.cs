@@ -24,7 +24,7 @@ public sealed class WebhookFormatContractTests
         var recovery = Channel.Alarm with
         {
             Kind = NotificationKind.Recovery,
-            Name = NoticeNames.Recovery,
+            Name = NotificationNames.Recovery,
             Headline = "mail runs on rainbowdash again",
             Text = "mail runs on rainbowdash after 0.5 s",
         };
@@ -52,7 +52,7 @@ public sealed class WebhookFormatContractTests
         {
             var alarm = Channel.Alarm with { Text = "first " + string.Concat(Enumerable.Repeat(piece, 9000)) };
             var many = Enumerable.Range(0, 60).Select(i => alarm with { Id = $"{i}", Text = alarm.Text[..406] });
-            foreach (var notice in new[] { alarm, StormPolicy.Summarise([.. many]) })
+            foreach (var notice in new[] { alarm, NotificationRateLimiter.Summarise([.. many]) })
                 Assert.Matches($@"(?s)^\[pony\] ALARM: first {piece}[^\uFFFD]*run: actorha [a-z -]+\z", await ShownAsync(format, notice));
         }
     }

@@ -19,10 +19,10 @@ public sealed class ActionGateTests : IDisposable
 
     private readonly ActionGate _gate = new();
     private readonly Drivers _drivers = new();
-    private readonly AgentParts _parts;
+    private readonly AgentDrivers _parts;
 
     public ActionGateTests() =>
-        _parts = _gate.Guard(new AgentParts(null!, null!, null!, null!, _drivers, (_, _, _) => _drivers, [], () => default, _ => _drivers));
+        _parts = _gate.Guard(new AgentDrivers(null!, null!, null!, null!, _drivers, (_, _, _) => _drivers, [], () => default, _ => _drivers));
 
     [Fact]
     public async Task Nothing_acts_before_the_journal_is_read_or_in_observe_mode()
@@ -38,11 +38,12 @@ public sealed class ActionGateTests : IDisposable
     }
 
     [Theory]
-    [InlineData(typeof(GatedWatchdog))]
-    [InlineData(typeof(GatedDevice))]
-    [InlineData(typeof(GatedHypervisor))]
-    public void A_gate_hides_no_method_of_its_driver_behind_the_default_of_an_interface(Type gate)
+    [InlineData("GatedWatchdog")]
+    [InlineData("GatedDevice")]
+    [InlineData("GatedHypervisor")]
+    public void A_gate_hides_no_method_of_its_driver_behind_the_default_of_an_interface(string name)
     {
+        var gate = typeof(ActionGate).Assembly.GetTypes().Single(type => type.Name == name);
         var implementations = gate.GetInterfaces().SelectMany(each => gate.GetInterfaceMap(each).TargetMethods);
         Assert.Empty(implementations.Where(method => method.DeclaringType != gate).Select(method => method.Name));
     }

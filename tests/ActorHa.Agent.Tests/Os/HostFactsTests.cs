@@ -73,9 +73,9 @@ public class HostFactsTests
     {
         using var folder = new TempFolder();
         var state = Path.Combine(folder.Path, "state");
-        using (HostLock.Take(state))
+        using (SingleAgentLock.Take(state))
         {
-            var refused = Assert.Throws<HostLockException>(() => HostLock.Take(state));
+            var refused = Assert.Throws<SingleAgentLockException>(() => SingleAgentLock.Take(state));
             Assert.DoesNotContain('\n', refused.Message);
             if (OperatingSystem.IsLinux())
                 Assert.Equal(
@@ -83,7 +83,7 @@ public class HostFactsTests
                         + $"it holds {Path.Combine(state, "agent.lock")}",
                     refused.Message);
         }
-        using var next = HostLock.Take(state);
+        using var next = SingleAgentLock.Take(state);
         Assert.NotNull(next);
     }
 
@@ -95,7 +95,7 @@ public class HostFactsTests
         using var folder = new TempFolder();
         var file = folder.File("agent.lock", "");
         File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
-        using var held = HostLock.Take(folder.Path);
+        using var held = SingleAgentLock.Take(folder.Path);
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
     }
 
@@ -104,8 +104,8 @@ public class HostFactsTests
     {
         using var folder = new TempFolder();
         Directory.CreateDirectory(Path.Combine(folder.Path, "agent.pid"));
-        using (HostLock.Take(folder.Path))
-            Assert.StartsWith("another agent runs", Assert.Throws<HostLockException>(() => HostLock.Take(folder.Path)).Message);
+        using (SingleAgentLock.Take(folder.Path))
+            Assert.StartsWith("another agent runs", Assert.Throws<SingleAgentLockException>(() => SingleAgentLock.Take(folder.Path)).Message);
     }
 
     /// <summary>Its VMs would run unwatched, and after a while the host be switched off with them.</summary>
@@ -117,11 +117,11 @@ public class HostFactsTests
     {
         using var folder = new TempFolder();
         using var disk = new SmallDisk(folder.Path, "1m");
-        if (hasFile) HostLock.Take(folder.Path).Dispose();
+        if (hasFile) SingleAgentLock.Take(folder.Path).Dispose();
         Tool.Run("mount", "-o", "remount,ro", folder.Path);
-        using (HostLock.Take(folder.Path))
-            Assert.StartsWith("another agent", Assert.Throws<HostLockException>(() => HostLock.Take(folder.Path)).Message);
-        HostLock.Take(folder.Path).Dispose();
+        using (SingleAgentLock.Take(folder.Path))
+            Assert.StartsWith("another agent", Assert.Throws<SingleAgentLockException>(() => SingleAgentLock.Take(folder.Path)).Message);
+        SingleAgentLock.Take(folder.Path).Dispose();
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public class HostFactsTests
     {
         using var folder = new TempFolder();
         var file = folder.File("file", "");
-        Assert.StartsWith("the lock ", Assert.Throws<HostLockException>(() => HostLock.Take(Path.Combine(file, "state"))).Message);
+        Assert.StartsWith("the lock ", Assert.Throws<SingleAgentLockException>(() => SingleAgentLock.Take(Path.Combine(file, "state"))).Message);
     }
 
     [Fact]

@@ -12,7 +12,7 @@ public class SleepCheckTests
     {
         using var root = Host("freeze mem disk", "quiet nohibernate");
         foreach (var target in Targets) Mask(root, target);
-        Assert.Equal(new SleepAnswer(false, "sleep targets are masked and the kernel does not hibernate (it offers freeze mem disk)"),
+        Assert.Equal(new SleepCheckResult(false, "sleep targets are masked and the kernel does not hibernate (it offers freeze mem disk)"),
             SleepCheck.Look(root.Path));
     }
 
@@ -23,7 +23,7 @@ public class SleepCheckTests
         Mask(root, "sleep.target");
         Mask(root, "hibernate.target", "run/systemd/system");
         root.File("etc/systemd/system/hybrid-sleep.target", ""); // an empty file masks as well
-        Assert.Equal(new SleepAnswer(true, "not masked: suspend.target (systemctl mask suspend.target)"), SleepCheck.Look(root.Path));
+        Assert.Equal(new SleepCheckResult(true, "not masked: suspend.target (systemctl mask suspend.target)"), SleepCheck.Look(root.Path));
     }
 
     [NeedsFact]
@@ -44,7 +44,7 @@ public class SleepCheckTests
         using var root = Host("freeze mem disk", "quiet");
         foreach (var target in Targets) Mask(root, target);
         Assert.Equal(
-            new SleepAnswer(true, "the kernel can hibernate (add nohibernate to its command line, and reboot)"),
+            new SleepCheckResult(true, "the kernel can hibernate (add nohibernate to its command line, and reboot)"),
             SleepCheck.Look(root.Path));
         root.File("sys/power/disk", "[disabled]\n");
         Assert.False(SleepCheck.Look(root.Path).CanSleep);
@@ -54,7 +54,7 @@ public class SleepCheckTests
     public void A_kernel_without_sleep_states_cannot_sleep()
     {
         using var root = Host("", "quiet");
-        Assert.Equal(new SleepAnswer(false, "the kernel knows no sleep state"), SleepCheck.Look(root.Path));
+        Assert.Equal(new SleepCheckResult(false, "the kernel knows no sleep state"), SleepCheck.Look(root.Path));
     }
 
     [Fact]

@@ -37,7 +37,7 @@ public sealed class QuorumActorTests
         using var stage = new ActorTestBed(TimeProvider.System);
         var engine =
             new DecisionEngine(new View { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null);
-        var parts = new QuorumParts(journal, workers, new CommandGateway(), readModel, _ => { }, _ => { }, () => DateTimeOffset.UnixEpoch);
+        var parts = new QuorumActorDependencies(journal, workers, new CommandGateway(), readModel, _ => { }, _ => { }, () => DateTimeOffset.UnixEpoch);
         stage.Start(Props.Create(() => new QuorumActor(engine, parts, log)), "quorum");
         await Eventually.True(() => readModel.Now?.Head.Index >= 50, "all is read");
         Assert.Equal(50, workers.States.First().Index);
@@ -62,11 +62,11 @@ public sealed class QuorumActorTests
         var engine =
             new DecisionEngine(new View { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null);
         var store = new MemoryJournalStore(new MemoryJournal());
-        var parts = new QuorumParts(store, new Told(), new CommandGateway(), new ClusterReadModel(), _ => { }, _ => { }, time.GetUtcNow);
+        var parts = new QuorumActorDependencies(store, new Told(), new CommandGateway(), new ClusterReadModel(), _ => { }, _ => { }, time.GetUtcNow);
         var quorum = stage.Start(Props.Create(() => new QuorumActor(engine, parts, NullLogger.Instance)), "quorum");
         for (var i = 0; i < 200; i++)
         {
-            quorum.Tell(new WellSaid(true, ""));
+            quorum.Tell(new HostHealthReported(true, ""));
             await stage.SettledAsync();
             time.Advance(TimeSpan.FromMilliseconds(30));
         }
@@ -100,7 +100,7 @@ public sealed class QuorumActorTests
             var view = new View { Self = Witness, Run = new(run), IsHost = false, Started = clock.Now, Now = clock.Now };
             var engine = new DecisionEngine(view, null);
             var store = new MemoryJournalStore(journal);
-            var parts = new QuorumParts(store, new Told(), new CommandGateway(), readModel, _ => { }, _ => { }, time.GetUtcNow);
+            var parts = new QuorumActorDependencies(store, new Told(), new CommandGateway(), readModel, _ => { }, _ => { }, time.GetUtcNow);
             var quorum = stage.Start(Props.Create(() => new QuorumActor(engine, parts, NullLogger.Instance)), run);
             var config = ClusterConfig.None with { Name = "pony", Witnesses = [Witness] };
             if (run == "first") quorum.Tell(new CommandReceived(1, new ApplyConfig("text", "sha", config, 0, "operator")));
@@ -121,17 +121,17 @@ public sealed class QuorumActorTests
     {
         public ConcurrentQueue<ClusterState> States { get; } = [];
 
-        public void Know(ClusterState state) => States.Enqueue(state);
+        public void UpdateState(ClusterState state) => States.Enqueue(state);
 
-        public void Obey(Orders orders)
+        public void Dispatch(Orders orders)
         {
         }
 
-        public void Hold(WatchdogOrder order)
+        public void OrderWatchdog(WatchdogOrder order)
         {
         }
 
-        public void Stamp(MemberName host)
+        public void StampPlugs(MemberName host)
         {
         }
     }

@@ -31,7 +31,7 @@ public sealed class StorageAuthorityTests
         });
         Assert.Equal(arrives ? [client] : [], authority.Evictable(mail));
 
-        void Show() => readModel.Show(
-            new Snapshot(state, new(1, 3, ""), 3, new View { Self = self, Run = new("run"), Quorate = true, Now = now }, [], null));
+        void Show() => readModel.Publish(
+            new DecisionSnapshot(state, new(1, 3, ""), 3, new View { Self = self, Run = new("run"), Quorate = true, Now = now }, [], null));
     }
 }

@@ -17,7 +17,7 @@ public sealed class StorageMonitorTests
     private readonly List<string> _asked = [];
     private readonly StorageMonitor _monitor;
     private ClusterState _state = PowerOnly.Site(Self, "192.0.2.7");
-    private StorageSaid? _told;
+    private StorageReported? _told;
 
     public StorageMonitorTests() => _monitor = new(Self, new Disks(_asked), _readModel, said => _told = said, _time);
 
@@ -64,7 +64,7 @@ public sealed class StorageMonitorTests
     {
         var config = new VmConfig(0, 64, true, [], 3, default, default, "", "") { Definition = definition };
         _state = _state with { Config = _state.Config with { Vms = _state.Config.Vms.SetItem(new(vm), config) } };
-        _readModel.Show(new Snapshot(_state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+        _readModel.Publish(new DecisionSnapshot(_state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
     }
 
     private async Task RoundsAsync(int rounds)

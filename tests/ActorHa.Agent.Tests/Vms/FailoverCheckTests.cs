@@ -109,7 +109,7 @@ public sealed class FailoverCheckTests
         _state = _state.With(host, h => h with { Joined = new Incarnation(1), Admitted = new Incarnation(1) });
         _state = _state with { Config = _state.Config with { Vms = _state.Config.Vms.SetItem(vm, config) } };
         _state = _state.With(vm, v => v with { Owner = new Owner(host, new Incarnation(1)), Active = true, Wanted = isWanted });
-        _readModel.Show(new Snapshot(_state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+        _readModel.Publish(new DecisionSnapshot(_state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
     }
 
     private async Task ChecksAsync(int rounds)

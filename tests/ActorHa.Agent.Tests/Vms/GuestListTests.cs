@@ -25,7 +25,7 @@ public sealed class GuestListTests : IAsyncLifetime
     private readonly IHypervisor _gated;
 
     public GuestListTests() =>
-        _gated = _gate.Guard(new AgentParts(null!, null!, null!, null!, new Driver(), null!, [], () => default)).Hypervisor!;
+        _gated = _gate.Guard(new AgentDrivers(null!, null!, null!, null!, new Driver(), null!, [], () => default)).Hypervisor!;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -37,12 +37,12 @@ public sealed class GuestListTests : IAsyncLifetime
         _gate.Follow(Self, Observing);
         using var stage = new ActorTestBed(new FakeTimeProvider());
         var both = stage.CreateTestProbe("both");
-        stage.Start(Props.Create(() => new HostWatcherActor(_gated, both, new ListLogger())), "host").Tell(new Enlist(Mail, both));
+        stage.Start(Props.Create(() => new HostWatcherActor(_gated, both, new ListLogger())), "host").Tell(new SubscribeSupervisor(Mail, both));
         GuestsListed? listed = null;
         object message;
-        while ((message = await both.NextAsync<object>()) is not VmLooked) listed = message as GuestsListed ?? listed;
+        while ((message = await both.NextAsync<object>()) is not VmScanned) listed = message as GuestsListed ?? listed;
         Assert.Equal(Web, Assert.Single(listed!.Guests));
-        Assert.Equal(((VmLooked)message).Asked, listed.Asked);
+        Assert.Equal(((VmScanned)message).Asked, listed.Asked);
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class GuestListTests : IAsyncLifetime
     [Fact]
     public async Task The_hook_lets_another_guest_start_without_a_decision()
     {
-        var requests = new HookRequests((IFollowsOperations)_gated, _ => throw new NotSupportedException(), TimeProvider.System);
+        var requests = new HookRequestHandler((IFollowsOperations)_gated, _ => throw new NotSupportedException(), TimeProvider.System);
         Assert.True((await requests.AnswerAsync(new HookRequestCommand(Mail.Value, new HookCall("proxmox", "start", 1, "")))).Accepted);
     }
 

@@ -23,28 +23,28 @@ public sealed class HostWatcherActorTests
         var quorum = stage.CreateTestProbe("quorum");
         var supervisor = stage.CreateTestProbe("supervisor");
         var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
-        watcher.Tell(new Enlist(Mail, supervisor));
+        watcher.Tell(new SubscribeSupervisor(Mail, supervisor));
         await Searched(hypervisor, 1);
 
         time.Advance(TimeSpan.FromSeconds(1.9));
         await Task.Delay(50);
         Assert.Empty(quorum.Told());
         time.Advance(TimeSpan.FromSeconds(0.1));
-        Assert.False((await quorum.NextAsync<WellSaid>()).Well);
-        Assert.Contains("a search has not ended within 2 s", (await supervisor.NextAsync<VmNotSeen>()).Why);
+        Assert.False((await quorum.NextAsync<HostHealthReported>()).Well);
+        Assert.Contains("a search has not ended within 2 s", (await supervisor.NextAsync<VmScanFailed>()).Why);
 
         // The clock's searches and whoever asks wait for it; that it is stuck is told again.
         time.Advance(TimeSpan.FromSeconds(5));
-        Assert.False((await quorum.NextAsync<WellSaid>()).Well);
+        Assert.False((await quorum.NextAsync<HostHealthReported>()).Well);
         watcher.Tell(new ScanNow());
         await Task.Delay(50);
         Assert.Equal(1, hypervisor.Searches);
 
         hypervisor.Found.SetResult([new FoundVm(Mail, new Epoch(3), 77)]);
-        Assert.True((await quorum.NextAsync<WellSaid>()).Well);
+        Assert.True((await quorum.NextAsync<HostHealthReported>()).Well);
         // What it saw is old: the next one follows at once.
         await Searched(hypervisor, 2);
-        Assert.True((await quorum.NextAsync<WellSaid>()).Well);
+        Assert.True((await quorum.NextAsync<HostHealthReported>()).Well);
     }
 
     [Fact]
@@ -55,11 +55,11 @@ public sealed class HostWatcherActorTests
         using var stage = new ActorTestBed(time);
         var quorum = stage.CreateTestProbe("quorum");
         var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
-        watcher.Tell(new Enlist(Mail, stage.CreateTestProbe("supervisor")));
+        watcher.Tell(new SubscribeSupervisor(Mail, stage.CreateTestProbe("supervisor")));
         await Searched(hypervisor, 1);
 
-        watcher.Tell(new KillEverything());
-        Assert.Contains("could not be killed", (await quorum.NextAsync<WellSaid>()).Detail);
+        watcher.Tell(new KillAllVmProcesses());
+        Assert.Contains("could not be killed", (await quorum.NextAsync<HostHealthReported>()).Detail);
         watcher.Tell(new ScanNow());
         await Task.Delay(50);
         Assert.Equal(1, hypervisor.Searches);
@@ -72,7 +72,7 @@ public sealed class HostWatcherActorTests
         using var stage = new ActorTestBed(new FakeTimeProvider());
         var (quorum, supervisor) = (stage.CreateTestProbe("quorum"), stage.CreateTestProbe("supervisor"));
         var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
-        watcher.Tell(new Enlist(Mail, supervisor));
+        watcher.Tell(new SubscribeSupervisor(Mail, supervisor));
         await Searched(hypervisor, 1);
 
         hypervisor.Notice(new VmNotice(Mail, new Epoch(3), 77, VmNoticeKind.DisksChanged, ""));

@@ -62,13 +62,13 @@ public sealed class VmSupervisorActorTests : IDisposable
         Func<bool> runsHere = () => isRecordedAsRunning;
         var props = Props.Create(() => new VmSupervisorActor(Mail, lifecycle, null!, _searcher, _quorum, runsHere, new ListLogger()));
         var supervisor = _stage.Start(props, "vm");
-        await _searcher.NextAsync<Enlist>();
+        await _searcher.NextAsync<SubscribeSupervisor>();
         return supervisor;
     }
 
     private async Task<VmObservation> ReportAsync(IActorRef supervisor, int? pid, VmActivity activity)
     {
-        supervisor.Tell(new VmLooked(pid, null, Later) { Activity = activity });
+        supervisor.Tell(new VmScanned(pid, null, Later) { Activity = activity });
         return (await _quorum.NextAsync<VmStatusReported>()).Seen;
     }
 }

@@ -53,8 +53,8 @@ public sealed class ChassisTrapsTests : IDisposable
     public async Task All_hosts_of_the_chassis_are_looked_at_and_no_other()
     {
         Assert.Equal(2, traps.Heard(Chassis));
-        await Of("applejack").NextAsync<LookNow>();
-        await Of("rainbowdash").NextAsync<LookNow>();
+        await Of("applejack").NextAsync<PowerChangeHinted>();
+        await Of("rainbowdash").NextAsync<PowerChangeHinted>();
         Assert.Empty(Of("rarity").Told());
     }
 
@@ -90,7 +90,7 @@ public sealed class ChassisTrapsTests : IDisposable
         {
             using var sender = new TrapSender(port, new Community(version, "whatever"));
             Assert.True(sender.Send(Event));
-            await Of("applejack").NextAsync<LookNow>();
+            await Of("applejack").NextAsync<PowerChangeHinted>();
             time.Advance(TimeSpan.FromSeconds(1));
         }
         Assert.Empty(Of("applejack").Told());

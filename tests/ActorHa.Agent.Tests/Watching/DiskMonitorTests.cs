@@ -12,8 +12,8 @@ public sealed class DiskMonitorTests
 {
     private const long MiB = 1 << 20;
     private static readonly MemberName Self = new("applejack");
-    private static readonly NeededFolder Data = new("/var/lib/actorha-etcd", "etcd's data", false);
-    private static readonly NeededFolder State = new("/nowhere/actorha", "the agent's state", true);
+    private static readonly MonitoredFolder Data = new("/var/lib/actorha-etcd", "etcd's data", false);
+    private static readonly MonitoredFolder State = new("/nowhere/actorha", "the agent's state", true);
 
     private static FileSystem Disk(long total, long free) => new("/", "ext4", total * MiB, free * MiB, 100_000, 90_000, false);
 

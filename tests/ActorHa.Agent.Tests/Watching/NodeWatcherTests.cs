@@ -20,12 +20,12 @@ public sealed class NodeWatcherTests
         using var stage = new WatcherStage(asksPower: true);
         await stage.LaterAsync(LookAfter / 2);
         stage.Beat();
-        Assert.Empty(await stage.LaterAsync<PowerWanted>(LookAfter / 4));
+        Assert.Empty(await stage.LaterAsync<PowerReadingRequested>(LookAfter / 4));
         // The early probe, and with it the early reading, which is not repeated while it is on its way.
-        Assert.Single(await stage.LaterAsync<PowerWanted>(LookAfter / 4));
-        Assert.Empty(await stage.LaterAsync<PowerWanted>((LookAfter / 2) - TimeSpan.FromMilliseconds(2)));
+        Assert.Single(await stage.LaterAsync<PowerReadingRequested>(LookAfter / 4));
+        Assert.Empty(await stage.LaterAsync<PowerReadingRequested>((LookAfter / 2) - TimeSpan.FromMilliseconds(2)));
         Assert.Equal(1, stage.Probed);
-        Assert.Empty(await stage.LaterAsync<PowerWanted>(TimeSpan.FromMilliseconds(2)));
+        Assert.Empty(await stage.LaterAsync<PowerReadingRequested>(TimeSpan.FromMilliseconds(2)));
         Assert.Equal(2, stage.Probed);
     }
 
@@ -37,10 +37,10 @@ public sealed class NodeWatcherTests
         for (var i = 0; i < 3; i++)
         {
             var at = stage.Beat();
-            var seen = Assert.Single(await stage.LaterAsync<Walk>(LookAfter / 4));
+            var seen = Assert.Single(await stage.LaterAsync<ExecutorInput>(LookAfter / 4));
             Assert.Equal(at, Assert.IsType<TargetSeen>(seen.Message).View.HeardAt);
         }
-        Assert.Empty(await stage.LaterAsync<PowerWanted>(LookAfter * 2));
+        Assert.Empty(await stage.LaterAsync<PowerReadingRequested>(LookAfter * 2));
         Assert.True(stage.Probed > 0);
     }
 
@@ -78,10 +78,10 @@ public sealed class NodeWatcherTests
             _clock = new MonotonicClock(_time);
             _stage = new ActorTestBed(_time);
             _fencer = _stage.CreateTestProbe("fencer");
-            var parts = new WatcherParts(_stage.CreateTestProbe("quorum"), () => _fencer, _ => { }, asksPower, this);
+            var parts = new NodeWatcherDependencies(_stage.CreateTestProbe("quorum"), () => _fencer, _ => { }, asksPower, this);
             var watch = new PeerFailureDetector(new MemberName("applejack"), true, new Timers(), _clock.Now);
             _watcher = _stage.Start(Props.Create(() => new NodeWatcherActor(watch, parts, new ListLogger())), "watcher");
-            _watcher.Tell(new LifeKnown(1, new Timers()));
+            _watcher.Tell(new BootKnown(1, new Timers()));
         }
 
         public int Probed { get; private set; }
@@ -94,8 +94,8 @@ public sealed class NodeWatcherTests
         public async Task<List<Verdict>> VerdictsAsync(TimeSpan during)
         {
             var step = TimeSpan.FromMilliseconds(50);
-            var told = new List<Walk>();
-            for (var past = TimeSpan.Zero; past < during; past += step) told.AddRange(await LaterAsync<Walk>(step));
+            var told = new List<ExecutorInput>();
+            for (var past = TimeSpan.Zero; past < during; past += step) told.AddRange(await LaterAsync<ExecutorInput>(step));
             return [.. told.Select(w => ((TargetSeen)w.Message).View.Verdict)];
         }
 

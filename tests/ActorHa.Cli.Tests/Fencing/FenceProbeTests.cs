@@ -7,7 +7,7 @@ public sealed class FenceProbeTests
 {
     [Theory]
     [InlineData("ready", ExitCodes.Ok)]
-    [InlineData("not ready", ExitCodes.NotWell)]
+    [InlineData("not ready", ExitCodes.NeedsAttention)]
     public async Task Each_answer_is_shown_as_plain_text_and_recorded_whole(string result, int expected)
     {
         await using var agent = await FakeAgent.StartAsync();

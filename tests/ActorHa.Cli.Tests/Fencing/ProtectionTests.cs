@@ -18,7 +18,7 @@ public sealed class ProtectionTests
             ],
         };
         var (code, text, _) = await Run.Plain(agent, "protection");
-        Assert.Equal(ExitCodes.NotWell, code);
+        Assert.Equal(ExitCodes.NeedsAttention, code);
         Assert.Equal("""
             applejack: protected
               because       its own MAC is in slot 1
@@ -49,6 +49,6 @@ public sealed class ProtectionTests
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well with { Members = [] };
-        Assert.Equal((ExitCodes.NotWell, "no hosts: no configuration is applied yet\n", ""), await Run.Plain(agent, "protection"));
+        Assert.Equal((ExitCodes.NeedsAttention, "no hosts: no configuration is applied yet\n", ""), await Run.Plain(agent, "protection"));
     }
 }

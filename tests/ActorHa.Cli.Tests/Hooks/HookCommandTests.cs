@@ -150,7 +150,7 @@ public sealed class HookCommandTests : IDisposable
         other = new HookDto("proxmox", true, true, 1, "");
         await RunAsync("hook", "on");
         programs.Clear();
-        var hook = new ProxmoxHook(new Host(host.Root, Do));
+        var hook = new ProxmoxHook(new LocalMachine(host.Root, Do));
         Assert.False(hook.Look(host.List).IsToFinish);
         host.Manage(Mail.Proxmox(), new ManagedVm("proxmox", "104", "later", "", "applejack"));
         Assert.True(hook.Look(host.List).IsToFinish);
@@ -183,7 +183,7 @@ public sealed class HookCommandTests : IDisposable
         host.Manage(Mail.Proxmox());
         await RunAsync("hook", "on");
         Directory.Delete(host.List, recursive: true);
-        new ProxmoxHook(new Host(host.Root, Do)).Finish(host.List);
+        new ProxmoxHook(new LocalMachine(host.Root, Do)).Finish(host.List);
         Assert.Empty(programs);
     }
 
@@ -204,7 +204,7 @@ public sealed class HookCommandTests : IDisposable
         own = [new("libvirt", true, true, 2, "")];
         other = new HookDto("libvirt", false, false, 2, "no hook");
         var (code, said, _) = await RunAsync("hook", "status");
-        Assert.Equal(ExitCodes.NotWell, code);
+        Assert.Equal(ExitCodes.NeedsAttention, code);
         Assert.Equal("""
             HOST         HYPERVISOR  ACTIVE  VMS  LIST   REASON
             applejack    libvirt     yes     2    fresh
@@ -213,7 +213,7 @@ public sealed class HookCommandTests : IDisposable
         other = own[0];
         Assert.Equal(0, (await RunAsync("hook", "status")).Code);
         stale = "No space left on device";
-        Assert.Equal(ExitCodes.NotWell, (await RunAsync("hook", "status")).Code);
+        Assert.Equal(ExitCodes.NeedsAttention, (await RunAsync("hook", "status")).Code);
         var json = (await RunAsync("hook", "status", "--json")).Out;
         Assert.Contains("\"stale\": \"No space left on device\"", json, StringComparison.Ordinal);
     }
@@ -256,7 +256,7 @@ public sealed class HookCommandTests : IDisposable
             agent.Answers["GET /site"] = new SiteDto(true, "", members, []);
         }
 
-        var run = new Run { Host = new Host(host.Root, Do) };
+        var run = new Run { Host = new LocalMachine(host.Root, Do) };
         return await run.Of([.. words, "--socket", away ? $"{agent.Socket}.none" : agent.Socket]);
     }
 

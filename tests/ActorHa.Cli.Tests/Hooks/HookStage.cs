@@ -48,7 +48,7 @@ internal sealed class HookStage : IDisposable
         Assert.Contains(words, Told(program), StringComparison.Ordinal);
     }
 
-    public void Manage(params ManagedVm[] vms) => new ManagedList(List).Write(vms, _ => true);
+    public void Manage(params ManagedVm[] vms) => new ManagedVmList(List).Write(vms, _ => true);
 
     /// <summary>As the agent does before its own order.</summary>
     public void Permit(string driver, string id, string epoch) => Write($"run/vms/.permits/{driver}/{id}", epoch);

@@ -96,7 +96,8 @@ public sealed partial class CommandsInPagesTests
         : command.Subcommands.SelectMany(c => Leaves(c, $"{line} {c.Name}"));
 
     private static RootCommand TreeOf(CommandLine line) =>
-        (RootCommand)typeof(CommandLine).GetField("root", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(line)!;
+        typeof(CommandLine).GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
+            .Select(field => field.GetValue(line)).OfType<RootCommand>().Single();
 
     /// <summary>A command ends at a shell operator, at a comment, or inside a comment at its punctuation.</summary>
     [GeneratedRegex(@"(?<![\w./-])(?:/usr/bin/)?actorha +(?=[a-z-])(.*?)(?= +#|[|;&>)]|, |$)")]

@@ -56,7 +56,7 @@ internal sealed class ScriptedSite : IAsyncDisposable
 
     public Task<(int Code, string Out, string Error)> RunAsync(
         string command, bool isTerminal = false, CancellationToken cancel = default) =>
-        new Run { Host = new Host(_root, (_, _) => "no programs"), Colour = isTerminal }
+        new Run { Host = new LocalMachine(_root, (_, _) => "no programs"), Colour = isTerminal }
             .Of([.. command.Split(' '), "--socket", _agent.Socket], cancel);
 
     public async ValueTask DisposeAsync()

@@ -51,6 +51,6 @@ public sealed class SelfTestTests
     {
         var words = disk.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var records = words.Select((word, sector) => new TestRecordDto(sector, word[0], word[1] - '0'));
-        Assert.Equal(new(lost, doubled), WriteCheck.Of(new Dictionary<long, long> { ['a'] = 3 }, [.. records]));
+        Assert.Equal(new(lost, doubled), SelfTestWriteCheck.Of(new Dictionary<long, long> { ['a'] = 3 }, [.. records]));
     }
 }

@@ -136,7 +136,7 @@ public sealed class DoctorTests : IDisposable
         agent.Answers["GET /status"] = Drilled with { Alarms = [new("other", $"{TestMachine.Password} at /hooks/hidden-path")] };
         var file = _machine.Host.At("/bundle.tar.gz");
         var (code, printed, _) = await new Run { Host = _machine.Host }.Of(["doctor", "--bundle", file, "--socket", agent.Socket]);
-        Assert.Equal(ExitCodes.NotWell, code);
+        Assert.Equal(ExitCodes.NeedsAttention, code);
         Assert.Contains("fix: actorha alarm other", printed);
         await using var archive = new TarReader(new GZipStream(File.OpenRead(file), CompressionMode.Decompress));
         var all = "";

@@ -37,7 +37,7 @@ public sealed class InitDialogTests : IDisposable
         var self = TestMachine.Member("rainbowdash", 12);
         var setup = new MemberSetup("office", self, false, [], Certificates.NewAuthority("office", _machine.Now), "", choices.Passwords);
         _machine.Files.Install(setup with { DisablesSleep = choices.DisablesSleep }, new("", ""));
-        RemainingSteps.DisableSleep(Terminal(input), mayAsk: true);
+        RemainingSetupSteps.DisableSleep(Terminal(input), mayAsk: true);
 
         Assert.InRange(input.Lines + ofGuestsAndProtect, 1, 10);
         Assert.Equal(["systemctl mask sleep.target suspend.target hibernate.target hybrid-sleep.target"], _run);
@@ -112,12 +112,12 @@ public sealed class InitDialogTests : IDisposable
     public void Join_offers_to_disable_sleep_only_on_a_terminal(bool isTerminal, string typed, int commands)
     {
         _machine.With("/sys/power/state", "freeze mem\n");
-        RemainingSteps.DisableSleep(Terminal(new StringReader(typed)) with { InputIsTerminal = isTerminal }, mayAsk: true);
+        RemainingSetupSteps.DisableSleep(Terminal(new StringReader(typed)) with { InputIsTerminal = isTerminal }, mayAsk: true);
         Assert.Equal(commands, _run.Count);
     }
 
     private Terminal Terminal(TextReader input) =>
-        new() { Out = _said, Error = _said, In = input, InputIsTerminal = true, Host = new Host(_machine.Host.Root, Record) };
+        new() { Out = _said, Error = _said, In = input, InputIsTerminal = true, Host = new LocalMachine(_machine.Host.Root, Record) };
 
     private string? Record(string program, IReadOnlyList<string> arguments)
     {
@@ -133,7 +133,7 @@ public sealed class InitDialogTests : IDisposable
         {
             Obstacles = _ => [],
             TryDevices = (config, self, secrets) => triesDevices
-                ? FenceTrial.RunAsync(_machine.Host, config, self, secrets, CancellationToken.None)
+                ? FenceDeviceTrial.RunAsync(_machine.Host, config, self, secrets, CancellationToken.None)
                 : Task.FromResult<IReadOnlyList<FindingDto>>([]),
         }.RunAsync();
     }

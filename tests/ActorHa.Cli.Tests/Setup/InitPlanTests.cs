@@ -68,11 +68,11 @@ public sealed class InitPlanTests : IDisposable
     [Fact]
     public void Without_questions_a_BMC_gets_a_watchdog_only_on_request_and_the_consequence_is_said()
     {
-        Assert.Contains("the VMs wait for an operator", Assert.Single(WatchdogChoice.Consequences(Make(Bmcs).Config)));
+        Assert.Contains("the VMs wait for an operator", Assert.Single(InitWatchdogQuestion.Consequences(Make(Bmcs).Config)));
         var both = Make(Bmcs with { Watchdog = "yes" }).Config;
-        Assert.Contains("resets itself", Assert.Single(WatchdogChoice.Consequences(both)));
-        Assert.Contains("actorha watchdog setup on a, b", WatchdogChoice.NextSteps(both).First());
-        Assert.Empty(WatchdogChoice.Consequences(Make(Chassis).Config));
+        Assert.Contains("resets itself", Assert.Single(InitWatchdogQuestion.Consequences(both)));
+        Assert.Contains("actorha watchdog setup on a, b", InitWatchdogQuestion.NextSteps(both).First());
+        Assert.Empty(InitWatchdogQuestion.Consequences(Make(Chassis).Config));
     }
 
     [Fact]

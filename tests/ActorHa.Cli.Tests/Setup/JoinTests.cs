@@ -56,7 +56,7 @@ public sealed class JoinTests : IDisposable
         var settings = first.Found();
         settings = settings with { Secrets = settings.Secrets.Add(name, new Secret(url)) };
         _ = new JoinServer(first.Files, settings, first, _log.Enqueue).RunAsync(listener, None);
-        var token = new TokenStore(first.Files, first).Issue(IPAddress.Loopback, TestMachine.Member("witness", 13), isWitness: true);
+        var token = new JoinTokenStore(first.Files, first).Issue(IPAddress.Loopback, TestMachine.Member("witness", 13), isWitness: true);
         var setup = await new JoinClient(token, ((IPEndPoint)listener.LocalEndPoint!).Port).ClaimAsync([1], None);
         second.Files.Install(setup, Certificates.NewMember(setup.Authority, setup.Self.Name, setup.Self.Address, second.Now));
         Assert.Equal(url, MemberSettingsReader.Load(second.Files.Member).Whole().Secrets[name].RevealText());
@@ -75,9 +75,9 @@ public sealed class JoinTests : IDisposable
     {
         var newer = Issue();
         Assert.Contains("does not know", await RefusalAsync(_token));
-        _machine.Now += TokenStore.Lifetime;
+        _machine.Now += JoinTokenStore.Lifetime;
         Assert.Contains("expired", await RefusalAsync(newer));
-        Assert.False(new TokenStore(_machine.Files, _machine).IsOpen);
+        Assert.False(new JoinTokenStore(_machine.Files, _machine).IsOpen);
     }
 
     [Fact]
@@ -110,7 +110,7 @@ public sealed class JoinTests : IDisposable
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen();
         _ = new JoinServer(past.Files, past.Found(), past, _ => { }).RunAsync(listener, None);
-        var token = new TokenStore(past.Files, past).Issue(IPAddress.Loopback, TestMachine.Member("witness", 13), true);
+        var token = new JoinTokenStore(past.Files, past).Issue(IPAddress.Loopback, TestMachine.Member("witness", 13), true);
 
         var offer = await new JoinClient(token, ((IPEndPoint)listener.LocalEndPoint!).Port).AskAsync(None);
         Assert.Contains($"the cluster's {past.Now.Year}-", Assert.Single(JoinCommand.ClockObstacle(_machine.Now, offer.Now)));
@@ -153,7 +153,7 @@ public sealed class JoinTests : IDisposable
     }
 
     private JoinToken Issue() =>
-        new TokenStore(_machine.Files, _machine).Issue(IPAddress.Loopback, TestMachine.Member("witness", 13), isWitness: true);
+        new JoinTokenStore(_machine.Files, _machine).Issue(IPAddress.Loopback, TestMachine.Member("witness", 13), isWitness: true);
 
     private JoinClient Client(JoinToken token) => new(token, ((IPEndPoint)_listener.LocalEndPoint!).Port);
 

@@ -23,12 +23,12 @@ public sealed class MembershipTests
     [InlineData("3.5", "3.4", false)]
     [InlineData("3.4", "3.6", false)]
     public void An_etcd_joins_only_if_it_is_as_new_as_the_cluster_or_one_version_newer(string cluster, string own, bool joins) =>
-        Assert.Equal(joins, !Membership.WhyNotJoin(Witness, [], Version.Parse(cluster), Version.Parse(own)).Any());
+        Assert.Equal(joins, !MembershipChecks.WhyNotJoin(Witness, [], Version.Parse(cluster), Version.Parse(own)).Any());
 
     [Fact]
     public void A_machine_with_an_empty_disk_does_not_take_the_name_or_address_of_a_voter()
     {
-        bool Joins(EtcdMember member) => !Membership.WhyNotJoin(Witness, [member], new(3, 4), new(3, 4)).Any();
+        bool Joins(EtcdMember member) => !MembershipChecks.WhyNotJoin(Witness, [member], new(3, 4), new(3, 4)).Any();
         Assert.False(Joins(Voter(Member("witness", 99))));
         Assert.False(Joins(Voter(Member("other", 13))));
         Assert.True(Joins(Voter(Witness) with { IsLearner = true }));
@@ -43,13 +43,13 @@ public sealed class MembershipTests
     public void A_vote_is_taken_away_only_if_a_healthy_majority_is_left(string healthy, string down, string name, bool may)
     {
         var voters = $"{healthy} {down}".Split(' ', StringSplitOptions.RemoveEmptyEntries).ToDictionary(n => n, healthy.Contains);
-        Assert.Equal(may, !Membership.WhyNoMajority(name, voters).Any());
+        Assert.Equal(may, !MembershipChecks.WhyNoMajority(name, voters).Any());
     }
 
     [Fact]
     public void A_silent_host_with_VMs_leaves_only_when_it_is_proven_off()
     {
-        bool May(string verdict, bool isOff) => !Membership.WhyStillNeeded("rainbowdash", Samples.Well with
+        bool May(string verdict, bool isOff) => !MembershipChecks.WhyStillNeeded("rainbowdash", Samples.Well with
         {
             Members = [Samples.Well.Members[1] with { Verdict = verdict, Off = isOff }],
         }).Any();
@@ -62,8 +62,8 @@ public sealed class MembershipTests
     public void A_host_does_not_leave_before_it_has_given_its_VMs_back()
     {
         var observing = Samples.Well with { Observing = true };
-        Assert.Empty(Membership.WhyStillNeeded("applejack", observing, mayKeepVms: true));
-        Assert.NotEmpty(Membership.WhyStillNeeded("applejack", observing with { GivingBack = ["applejack"] }, mayKeepVms: true));
+        Assert.Empty(MembershipChecks.WhyStillNeeded("applejack", observing, mayKeepVms: true));
+        Assert.NotEmpty(MembershipChecks.WhyStillNeeded("applejack", observing with { GivingBack = ["applejack"] }, mayKeepVms: true));
     }
 
     [Fact]
@@ -71,18 +71,18 @@ public sealed class MembershipTests
     {
         var observing = Samples.Well with { Observing = true };
         bool May(bool staysConfigured) =>
-            !Membership.WhyStillNeeded("applejack", observing, Membership.MayKeepVms("applejack", observing, staysConfigured)).Any();
+            !MembershipChecks.WhyStillNeeded("applejack", observing, MembershipChecks.MayKeepVms("applejack", observing, staysConfigured)).Any();
         Assert.False(May(staysConfigured: false));
         Assert.True(May(staysConfigured: true));
-        Assert.False(Membership.MayKeepVms("applejack", Samples.Well, staysConfigured: true));
+        Assert.False(MembershipChecks.MayKeepVms("applejack", Samples.Well, staysConfigured: true));
     }
 
     [Fact]
     public void The_unmanaged_guests_of_a_host_are_named_and_the_running_ones_first()
     {
-        Assert.Null(Membership.Unmanaged("applejack", Samples.Well));
+        Assert.Null(MembershipChecks.Unmanaged("applejack", Samples.Well));
         var host = Samples.Well.Members[0] with { Unmanaged = [new("proxmox", "105", "old", false), new("libvirt", "web", "web", true)] };
-        Assert.EndsWith(": web is running, old (105) is stopped.", Membership.Unmanaged(host.Name, Samples.Well with { Members = [host] }));
+        Assert.EndsWith(": web is running, old (105) is stopped.", MembershipChecks.Unmanaged(host.Name, Samples.Well with { Members = [host] }));
     }
 
     [Theory]

@@ -105,7 +105,7 @@ public sealed class SecretTests : IDisposable
     {
         var token = await JoinAsync();
         var (key, old) = (Begin(), _witness.Files.Own);
-        RotationFiles host = new(_host.Files, SettingsOf(_host)), witness = new(_witness.Files, SettingsOf(_witness));
+        SecretRotationFiles host = new(_host.Files, SettingsOf(_host)), witness = new(_witness.Files, SettingsOf(_witness));
         witness.Keep(await Client.NextAsync(key, None));
         Assert.Equal("", witness.Next!.Authority.Key);
         foreach (var (step, member) in Enum.GetValues<RotationStep>().SelectMany(s => new[] { (s, host), (s, host), (s, witness) }))
@@ -144,14 +144,14 @@ public sealed class SecretTests : IDisposable
 
     private string Begin()
     {
-        var key = new RotationFiles(_host.Files, SettingsOf(_host)).Make(1, _host.Now).Key();
+        var key = new SecretRotationFiles(_host.Files, SettingsOf(_host)).Make(1, _host.Now).Key();
         _state = _state.Evolve([new RotationBegan(A, key, [A, W])], 2);
         return key;
     }
 
     private async Task<JoinToken> JoinAsync()
     {
-        var token = new TokenStore(_host.Files, _host).Issue(IPAddress.Loopback, Witness, isWitness: true);
+        var token = new JoinTokenStore(_host.Files, _host).Issue(IPAddress.Loopback, Witness, isWitness: true);
         var setup = await new JoinClient(token, Port).ClaimAsync([1], None);
         _witness.Files.Install(setup, setup.Own!);
         return token;

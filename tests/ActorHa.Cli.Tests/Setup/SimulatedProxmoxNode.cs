@@ -23,7 +23,7 @@ internal sealed class SimulatedProxmoxNode : IDisposable
         Running.UnionWith([Lrm, Crm]);
     }
 
-    public Host Host { get; }
+    public LocalMachine Host { get; }
 
     public SortedSet<string> Running { get; } = [];
 

@@ -13,9 +13,9 @@ internal sealed class TestMachine : TimeProvider, IDisposable
 
     private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("actorha-setup-");
 
-    public TestMachine() => Files = new SetupFiles(Host = new Host(_root.FullName, (_, _) => null));
+    public TestMachine() => Files = new SetupFiles(Host = new LocalMachine(_root.FullName, (_, _) => null));
 
-    public Host Host { get; }
+    public LocalMachine Host { get; }
 
     public SetupFiles Files { get; }
 

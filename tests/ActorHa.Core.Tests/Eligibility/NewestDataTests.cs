@@ -91,32 +91,32 @@ public sealed class NewestDataTests
     public void The_former_writer_is_refused_while_the_guest_runs_on_the_other_primary()
     {
         var s = OnDrbd(PeerCopy.Current).Released(Mail).And(new VmAdopted(Mail, B, I(1), E(6), 7)).State;
-        Assert.Contains("while mail is on rainbowdash", Replicas.WhyNotUse(s, A, Alone with { IsPrimary = true }));
+        Assert.Contains("while mail is on rainbowdash", DrbdCopies.WhyNotUse(s, A, Alone with { IsPrimary = true }));
     }
 
     [Fact]
     public void Of_two_primaries_without_a_record_the_one_with_the_guest_is_the_writer()
     {
         var s = With(new(A, [], new(["r0"]))).State;
-        Assert.Null(Replicas.News(s, B, OneOfTwoPrimaries, s.Index));
-        Assert.NotNull(Replicas.WhyNotUse(s, B, Alone with { IsPrimary = true }));
-        Assert.Equal(new("r0", A, PeerCopy.Current), Replicas.News(s, A, OneOfTwoPrimaries, s.Index, hasGuest: true));
+        Assert.Null(DrbdCopies.News(s, B, OneOfTwoPrimaries, s.Index));
+        Assert.NotNull(DrbdCopies.WhyNotUse(s, B, Alone with { IsPrimary = true }));
+        Assert.Equal(new("r0", A, PeerCopy.Current), DrbdCopies.News(s, A, OneOfTwoPrimaries, s.Index, hasGuest: true));
     }
 
     [Fact]
     public void A_guest_on_an_outdated_copy_makes_the_copies_diverge_unless_its_writes_are_suspended()
     {
         var (s, copy) = (OnDrbd(PeerCopy.Outdated).State, Alone with { IsPrimary = true });
-        Assert.Equal(new("r0", B, PeerCopy.Diverged), Replicas.News(s, B, copy, s.Index, hasGuest: true));
-        Assert.Null(Replicas.News(s, B, copy with { IsSuspended = true }, s.Index, hasGuest: true));
+        Assert.Equal(new("r0", B, PeerCopy.Diverged), DrbdCopies.News(s, B, copy, s.Index, hasGuest: true));
+        Assert.Null(DrbdCopies.News(s, B, copy with { IsSuspended = true }, s.Index, hasGuest: true));
     }
 
     [Fact]
     public void A_writer_that_has_lost_its_disk_and_then_its_link_leaves_the_other_copy_the_newest()
     {
         var s = OnDrbd(PeerCopy.Current).State;
-        Assert.Equal(PeerCopy.Newer, Replicas.News(s, A, new("r0") { IsPrimary = true, IsSuspended = true }, s.Index)?.Peer);
-        Assert.Null(Replicas.News(s, A, Alone with { IsPrimary = true, IsSuspended = true }, s.Index));
+        Assert.Equal(PeerCopy.Newer, DrbdCopies.News(s, A, new("r0") { IsPrimary = true, IsSuspended = true }, s.Index)?.Peer);
+        Assert.Null(DrbdCopies.News(s, A, Alone with { IsPrimary = true, IsSuspended = true }, s.Index));
     }
 
     [Fact]
@@ -124,8 +124,8 @@ public sealed class NewestDataTests
     {
         var s = OnDrbd(PeerCopy.Diverged).State;
         Assert.Equal([null, null], new[] { A, B }.Select(host => NewestData.Of(s, Mail, host).IsThere));
-        Assert.Null(Replicas.News(s, A, Alone with { IsPrimary = true }, s.Index, hasGuest: true));
-        Assert.Equal(PeerCopy.Current, Replicas.News(s, A, InSync with { IsPrimary = true }, s.Index, hasGuest: true)?.Peer);
+        Assert.Null(DrbdCopies.News(s, A, Alone with { IsPrimary = true }, s.Index, hasGuest: true));
+        Assert.Equal(PeerCopy.Current, DrbdCopies.News(s, A, InSync with { IsPrimary = true }, s.Index, hasGuest: true)?.Peer);
     }
 
     [Fact]
@@ -133,9 +133,9 @@ public sealed class NewestDataTests
     {
         var running = OnDrbd(PeerCopy.Current).State;
         var stopped = OnDrbd(PeerCopy.Current).Released(Mail).State;
-        Assert.Null(Replicas.News(running, A, InSync, running.Index));
-        Assert.Null(Replicas.News(stopped, A, InSync with { IsPrimary = true }, stopped.Index));
-        Assert.Equal(PeerCopy.Same, Replicas.News(stopped, A, InSync, stopped.Index)?.Peer);
+        Assert.Null(DrbdCopies.News(running, A, InSync, running.Index));
+        Assert.Null(DrbdCopies.News(stopped, A, InSync with { IsPrimary = true }, stopped.Index));
+        Assert.Equal(PeerCopy.Same, DrbdCopies.News(stopped, A, InSync, stopped.Index)?.Peer);
     }
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed class BlackoutTests
     private static Case Up(double ago) => TheSite().Sees(v => v with { CameUp = v.Now - Sec(ago) });
 
     /// <summary>The same, as a witness saw it.</summary>
-    private static Case SeenUp(double ago) => TheSite().As(W).Sees(v => v with { Peers = v.Peers.SetItem(B, Hears(Verdict.Alive, v.Now) with { LifeLearned = v.Now - Sec(ago) }) });
+    private static Case SeenUp(double ago) => TheSite().As(W).Sees(v => v with { Peers = v.Peers.SetItem(B, Hears(Verdict.Alive, v.Now) with { BootLearnedAt = v.Now - Sec(ago) }) });
 
     [Fact]
     public void A_member_that_came_up_after_the_host_was_last_heard_waits_for_the_startup_grace()
@@ -58,7 +58,7 @@ public sealed class BlackoutTests
     {
         var more = Enumerable.Range(3, 3).Select(n => new MemberName($"host{n}")).ToList();
         Case Five(bool admitted) => more.Aggregate(TheSite(b => { foreach (var m in more) b.Hosts[m] = b.Hosts[B]; }), (c, m) => m == more[2] && !admitted ? c.And(Joins(m)) : c.And(Joins(m), Admits(m)))
-            .As(B).Sees(v => v with { CameUp = v.Now - Sec(30), Peers = v.Peers.SetItems(more[..2].Select(m => KeyValuePair.Create(m, Hears(Verdict.Alive, v.Now) with { LifeLearned = v.Now - Sec(30) }))) })
+            .As(B).Sees(v => v with { CameUp = v.Now - Sec(30), Peers = v.Peers.SetItems(more[..2].Select(m => KeyValuePair.Create(m, Hears(Verdict.Alive, v.Now) with { BootLearnedAt = v.Now - Sec(30) }))) })
             .Sees(more[2], Verdict.Alive).Sees(A, Verdict.Silent, 40);
         Five(admitted: false).Decides().ThenNothing(Booting);
         Five(admitted: true).Decides().ThenRecords<FenceRequested>();
@@ -67,12 +67,12 @@ public sealed class BlackoutTests
     [Fact]
     public void The_decision_loop_knows_when_its_host_came_up_only_where_it_has_recorded_that_itself()
     {
-        Assert.Null(MindBench.Loaded(B).Mind.View.CameUp);
-        var joined = MindBench.Loaded(B).Commits();
+        Assert.Null(EngineBench.Loaded(B).Mind.View.CameUp);
+        var joined = EngineBench.Loaded(B).Commits();
         Assert.Equal(joined.Now, joined.Mind.View.CameUp);
         // A later agent of the same boot, and another host's join.
-        Assert.Null(MindBench.Loaded(B, Joins(B)).Mind.View.CameUp);
-        var other = MindBench.Loaded(B, Joins(B)).Commits();
+        Assert.Null(EngineBench.Loaded(B, Joins(B)).Mind.View.CameUp);
+        var other = EngineBench.Loaded(B, Joins(B)).Commits();
         other.Journal.Add(A, Joins(A));
         Assert.Null(other.Reads().Mind.View.CameUp);
     }

@@ -32,8 +32,8 @@ public sealed class CutOffTests
     [Fact]
     public void A_member_is_cut_off_when_it_has_heard_nobody_for_suspect_after()
     {
-        var bench = MindBench.AtRest();
-        MindBench Says(Verdict verdict, double after) => bench.Hear(new PeerSaid(B, Hears(verdict, bench.Now)), after);
+        var bench = EngineBench.AtRest();
+        EngineBench Says(Verdict verdict, double after) => bench.Hear(new PeerVerdictReported(B, Hears(verdict, bench.Now)), after);
         // That it begins to listen is no cut.
         Assert.Null(Says(Verdict.Alive, 0.1).Mind.View.CutOffUntil);
         Says(Verdict.Looking, 1).Passes(1.9);
@@ -44,7 +44,7 @@ public sealed class CutOffTests
         // Whom it hears at last says nothing of the time before.
         var until = bench.Mind.View.CutOffUntil;
         Assert.Equal(until, Says(Verdict.Alive, 5).Mind.View.CutOffUntil);
-        bench.Hear(new PeerSaid(A, Hears(Verdict.Alive, bench.Now)), 3).Hear(new PeerSaid(B, Hears(Verdict.Silent, bench.Now)), 3);
+        bench.Hear(new PeerVerdictReported(A, Hears(Verdict.Alive, bench.Now)), 3).Hear(new PeerVerdictReported(B, Hears(Verdict.Silent, bench.Now)), 3);
         Assert.Equal(until, Says(Verdict.Alive, 3).Mind.View.CutOffUntil);
     }
 
@@ -56,7 +56,7 @@ public sealed class CutOffTests
         Assert.Null(bench.Mind.View.CutOffUntil);
         Assert.Equal(bench.Quorate().Now, bench.Mind.View.CutOffUntil);
         // The heartbeat starts it again.
-        Assert.Equal(bench.Hear(new PeerSaid(B, Hears(Verdict.Alive, bench.Now)), 1).Now, bench.Mind.View.CutOffUntil);
+        Assert.Equal(bench.Hear(new PeerVerdictReported(B, Hears(Verdict.Alive, bench.Now)), 1).Now, bench.Mind.View.CutOffUntil);
     }
 
     [Fact]
@@ -76,16 +76,16 @@ public sealed class CutOffTests
         for (var second = 0; second < 30; second++) deaf.Quorate().Passes(1);
         Assert.Null(deaf.Mind.View.CutOffUntil);
         var hears = HearsNobody();
-        hears.Hear(new PeerSaid(B, Hears(Verdict.Alive, hears.Now))).Passes(30);
+        hears.Hear(new PeerVerdictReported(B, Hears(Verdict.Alive, hears.Now))).Passes(30);
         Assert.False(hears.Mind.View.Quorate);
         Assert.Null(hears.Quorate().Mind.View.CutOffUntil);
     }
 
     /// <summary>The only member that it hears falls silent.</summary>
-    private static MindBench HearsNobody(MindBench? bench = null)
+    private static EngineBench HearsNobody(EngineBench? bench = null)
     {
-        bench ??= MindBench.AtRest();
-        bench.Hear(new PeerSaid(B, Hears(Verdict.Alive, bench.Now)), 0.1);
-        return bench.Hear(new PeerSaid(B, Hears(Verdict.Looking, bench.Now)), 1);
+        bench ??= EngineBench.AtRest();
+        bench.Hear(new PeerVerdictReported(B, Hears(Verdict.Alive, bench.Now)), 0.1);
+        return bench.Hear(new PeerVerdictReported(B, Hears(Verdict.Looking, bench.Now)), 1);
     }
 }

@@ -5,9 +5,9 @@ namespace ActorHa.Core.Tests;
 /// <summary>Two readings off, or no proof: a time-out is failure, and unknown is never off.</summary>
 public sealed class FenceExecutorTests
 {
-    private static WalkBench Ordered(bool standDown = true, int levels = 1) => new WalkBench(levels).Hear(new FenceOrdered(WalkBench.Order(standDown: standDown)));
+    private static ExecutorBench Ordered(bool standDown = true, int levels = 1) => new ExecutorBench(levels).Hear(new FenceOrdered(ExecutorBench.Order(standDown: standDown)));
 
-    private static FencerOutcome? Outcome(WalkBench walk) => walk.Said.Count == 0 ? null : Assert.Single(walk.Said).Outcome;
+    private static FencerOutcome? Outcome(ExecutorBench walk) => walk.Said.Count == 0 ? null : Assert.Single(walk.Said).Outcome;
 
     [Fact]
     public void Two_off_readings_a_settle_time_apart_prove_a_host_off()
@@ -54,7 +54,7 @@ public sealed class FenceExecutorTests
     [Fact]
     public void The_second_reading_is_requested_after_the_command_has_ended()
     {
-        var walk = new WalkBench().Off().Later(0.5).Hear(new FenceOrdered(WalkBench.Order()));
+        var walk = new ExecutorBench().Off().Later(0.5).Hear(new FenceOrdered(ExecutorBench.Order()));
         var asked = walk.Now;
         walk.Later(0.05).Answered().Later(0.01).Off(asked);
         Assert.Null(Outcome(walk));
@@ -68,7 +68,7 @@ public sealed class FenceExecutorTests
     [Fact]
     public void The_watchers_reading_in_the_gap_may_be_the_first()
     {
-        var walk = new WalkBench().Off().Later(0.3).Hear(new FenceOrdered(WalkBench.Order())).Answered();
+        var walk = new ExecutorBench().Off().Later(0.3).Hear(new FenceOrdered(ExecutorBench.Order())).Answered();
         Assert.Contains(walk.Effects, e => e is ReadPower);
         Assert.Equal(FencerOutcome.Proven, Outcome(walk.Off()));
     }
@@ -84,9 +84,9 @@ public sealed class FenceExecutorTests
     [Fact]
     public void A_late_answer_to_a_question_asked_before_the_join_proves_nothing()
     {
-        var walk = new WalkBench();
+        var walk = new ExecutorBench();
         var before = walk.Now;
-        walk.Later(1).Hear(new FenceTarget(I(2), 1, new Timers(), AgentLost: false)).Hear(new FenceOrdered(WalkBench.Order() with { Incarnation = I(2) })).Answered();
+        walk.Later(1).Hear(new FenceTarget(I(2), 1, new Timers(), AgentLost: false)).Hear(new FenceOrdered(ExecutorBench.Order() with { Incarnation = I(2) })).Answered();
         walk.Later(0.1).Off(before).Later(0.3).Off();
         Assert.Null(Outcome(walk));
         Assert.Equal(FencerOutcome.Proven, Outcome(walk.Later(0.3).Off()));
@@ -95,7 +95,7 @@ public sealed class FenceExecutorTests
     [Fact]
     public void A_join_discards_what_was_read_before()
     {
-        var walk = new WalkBench().Off().Later(0.3).Hear(new FenceTarget(I(2), 1, new Timers(), AgentLost: false)).Hear(new FenceOrdered(WalkBench.Order())).Answered().Off();
+        var walk = new ExecutorBench().Off().Later(0.3).Hear(new FenceTarget(I(2), 1, new Timers(), AgentLost: false)).Hear(new FenceOrdered(ExecutorBench.Order())).Answered().Off();
         Assert.Null(Outcome(walk));
     }
 
@@ -198,7 +198,7 @@ public sealed class FenceExecutorTests
 
         var late = Ordered().Answered().Later(1).Reads(Power.On);
         Assert.Equal([new WakeFencer(new Timers().Settle)], late.Effects);
-        var on = new WalkBench().Hear(new FenceOrdered(WalkBench.Order(on: true, standDown: false))).Answered().Reads(Power.Off);
+        var on = new ExecutorBench().Hear(new FenceOrdered(ExecutorBench.Order(on: true, standDown: false))).Answered().Reads(Power.Off);
         Assert.Equal([new WakeFencer(new Timers().Settle)], on.Effects);
     }
 
@@ -222,7 +222,7 @@ public sealed class FenceExecutorTests
     {
         var walk = Ordered(levels: 2).Answered().Later(21).Reads(Power.Unknown);
         Assert.Equal(FencerOutcome.LevelFailed, Outcome(walk));
-        walk.Hear(new FenceOrdered(WalkBench.Order(level: 1)));
+        walk.Hear(new FenceOrdered(ExecutorBench.Order(level: 1)));
         Assert.Equal([new SendPowerOff(1, 20)], walk.Effects);
     }
 
@@ -240,8 +240,8 @@ public sealed class FenceExecutorTests
     [Fact]
     public void A_host_that_is_alive_before_the_first_command_gets_none()
     {
-        var walk = new WalkBench();
-        walk.Sees(Verdict.Alive, walk.Now).Hear(new FenceOrdered(WalkBench.Order()));
+        var walk = new ExecutorBench();
+        walk.Sees(Verdict.Alive, walk.Now).Hear(new FenceOrdered(ExecutorBench.Order()));
         Assert.Equal(0, walk.Sets);
         Assert.Equal((FencerOutcome.StoodDown, true), (walk.Said[0].Outcome, walk.Said[0].AllAnswered));
     }
@@ -249,8 +249,8 @@ public sealed class FenceExecutorTests
     [Fact]
     public void An_operators_order_is_not_stopped_by_a_sign_of_life()
     {
-        var walk = new WalkBench();
-        walk.Sees(Verdict.Alive, walk.Now).Hear(new FenceOrdered(WalkBench.Order(standDown: false))).Later(2).Unanswered().Later(1);
+        var walk = new ExecutorBench();
+        walk.Sees(Verdict.Alive, walk.Now).Hear(new FenceOrdered(ExecutorBench.Order(standDown: false))).Later(2).Unanswered().Later(1);
         walk.Sees(Verdict.Alive, walk.Now);
         Assert.Equal(1, walk.Sets);
         Assert.Empty(walk.Said);
@@ -259,7 +259,7 @@ public sealed class FenceExecutorTests
     [Fact]
     public void A_refused_command_needs_a_new_entry_with_a_new_timestamp()
     {
-        var walk = Ordered().Hear(new SetDone(true, true, "outside the time window"));
+        var walk = Ordered().Hear(new PowerCommandEnded(true, true, "outside the time window"));
         Assert.Equal((FencerOutcome.StoodDown, true), (walk.Said[0].Outcome, walk.Said[0].AllAnswered));
         // Frozen: the status recognises a refusal in the journal by this prefix, also in entries of older versions.
         Assert.StartsWith("the device refused", walk.Said[0].Detail, StringComparison.Ordinal);
@@ -296,7 +296,7 @@ public sealed class FenceExecutorTests
     [Fact]
     public void A_new_power_off_entry_starts_from_nothing()
     {
-        var walk = Ordered().Later(2).Unanswered().Hear(new FenceOrdered(WalkBench.Order(switching: 30)));
+        var walk = Ordered().Later(2).Unanswered().Hear(new FenceOrdered(ExecutorBench.Order(switching: 30)));
         Assert.Contains(new SendPowerOff(0, 30), walk.Effects);
         Assert.Equal(20, walk.Said[0].Switch);
         walk.Answered().Off().Later(0.3).Off();
@@ -306,14 +306,14 @@ public sealed class FenceExecutorTests
     [Fact]
     public void The_same_order_again_sends_nothing_again()
     {
-        var walk = Ordered().Answered().Hear(new FenceOrdered(WalkBench.Order()));
+        var walk = Ordered().Answered().Hear(new FenceOrdered(ExecutorBench.Order()));
         Assert.Equal(1, walk.Sets);
     }
 
     [Fact]
     public void Powering_on_is_done_when_it_reads_on()
     {
-        var walk = new WalkBench().Hear(new FenceOrdered(WalkBench.Order(on: true, standDown: false)));
+        var walk = new ExecutorBench().Hear(new FenceOrdered(ExecutorBench.Order(on: true, standDown: false)));
         Assert.Equal([new SendPowerOn(0)], walk.Effects);
         walk.Answered().Reads(Power.Off).Later(0.3).Reads(Power.On);
         Assert.Equal(FencerOutcome.Proven, Outcome(walk));

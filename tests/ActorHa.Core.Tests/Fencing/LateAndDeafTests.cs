@@ -35,13 +35,13 @@ public sealed class LateAndDeafTests
     [Fact]
     public void A_message_that_waited_too_long_marks_the_decision_loop_as_late()
     {
-        var mind = MindBench.Loaded().Mind;
+        var mind = EngineBench.Loaded().Mind;
         var now = mind.View.Now;
-        mind.Receive(new MindTick(), now + Sec(0.2), DateTimeOffset.UnixEpoch, waited: Sec(0.9));
+        mind.Receive(new DecisionTick(), now + Sec(0.2), DateTimeOffset.UnixEpoch, waited: Sec(0.9));
         Assert.False(mind.View.IsLate(new Timers()));
-        mind.Receive(new MindTick(), now + Sec(0.4), DateTimeOffset.UnixEpoch, waited: Sec(1.1));
+        mind.Receive(new DecisionTick(), now + Sec(0.4), DateTimeOffset.UnixEpoch, waited: Sec(1.1));
         Assert.True(mind.View.IsLate(new Timers()));
-        for (var at = 0.6; at < 2.5; at += 0.2) mind.Receive(new MindTick(), now + Sec(at), DateTimeOffset.UnixEpoch);
+        for (var at = 0.6; at < 2.5; at += 0.2) mind.Receive(new DecisionTick(), now + Sec(at), DateTimeOffset.UnixEpoch);
         Assert.False(mind.View.IsLate(new Timers()));
     }
 
@@ -49,25 +49,25 @@ public sealed class LateAndDeafTests
     [Fact]
     public void An_order_committed_before_anybody_was_heard_for_long_enough_is_executed_after_a_wait()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         var (deaf, heard) = (Decided(bench, 1), Decided(bench.Hear(Heard, 0.1), 2));
         Assert.Equal([deaf, heard], bench.Mind.View.DeafEntries.TakeLast(2));
         var well = Decided(bench.Hear(Heard).Passes(2.1).Quorate(), 3);
         Assert.DoesNotContain(well, bench.Mind.View.DeafEntries);
         // One that falls silent, and all is as at the beginning.
-        bench.Hear(new PeerSaid(B, Hears(Verdict.Silent, bench.Now)), 0.1).Hear(Heard, 0.1);
+        bench.Hear(new PeerVerdictReported(B, Hears(Verdict.Silent, bench.Now)), 0.1).Hear(Heard, 0.1);
         Assert.Contains(Decided(bench, 4), bench.Mind.View.DeafEntries);
     }
 
     [Fact]
     public void A_member_that_was_alone_without_quorum_also_listens_before_its_earlier_order()
     {
-        var bench = MindBench.AtRest().Hear(Heard).Passes(2.1).Quorate();
+        var bench = EngineBench.AtRest().Hear(Heard).Passes(2.1).Quorate();
         var entry = Decided(bench, 1);
         // Quorum alone was away: others were heard all the time.
         bench.Passes(7).Quorate();
         Assert.DoesNotContain(entry, bench.Mind.View.DeafEntries);
-        bench.Hear(new PeerSaid(B, Hears(Verdict.Silent, bench.Now)), 0.1).Hear(new MindTick(), 0.1).Quorate();
+        bench.Hear(new PeerVerdictReported(B, Hears(Verdict.Silent, bench.Now)), 0.1).Hear(new DecisionTick(), 0.1).Quorate();
         Assert.DoesNotContain(entry, bench.Mind.View.DeafEntries);
         bench.Passes(7).Hear(Heard).Quorate();
         Assert.Contains(entry, bench.Mind.View.DeafEntries);
@@ -77,7 +77,7 @@ public sealed class LateAndDeafTests
     [Fact]
     public void A_member_that_was_paused_listens_before_it_executes_its_earlier_decision()
     {
-        var bench = MindBench.AtRest().Hear(Heard).Passes(2.1).Quorate();
+        var bench = EngineBench.AtRest().Hear(Heard).Passes(2.1).Quorate();
         var sent = bench.Hear(new CommandReceived(1, new WantVm(Mail, false, "operator"))).Sent!;
         Assert.Contains(bench.Hear(Heard, 1.1).Commits(sent).Mind.State.Index, bench.Mind.View.DeafEntries);
         // Awake, and behind: the answer waited for it.
@@ -95,7 +95,7 @@ public sealed class LateAndDeafTests
     [Fact]
     public void An_order_of_a_member_that_heard_nobody_waits_for_heartbeats_before_its_first_command()
     {
-        var walk = new WalkBench().Hear(new FenceOrdered(WalkBench.Order(listen: true)));
+        var walk = new ExecutorBench().Hear(new FenceOrdered(ExecutorBench.Order(listen: true)));
         Assert.Equal(0, walk.Sets);
         walk.Later(0.1).Hear(new TargetSeen(Hears(Verdict.Alive, walk.Now)));
         Assert.Equal((FencerOutcome.StoodDown, 0), (Assert.Single(walk.Said).Outcome, walk.Sets));
@@ -104,7 +104,7 @@ public sealed class LateAndDeafTests
     [Fact]
     public void The_executor_listens_once_and_a_persons_order_is_carried_out_at_once()
     {
-        var walk = new WalkBench(levels: 2).Hear(new FenceOrdered(WalkBench.Order(listen: true)));
+        var walk = new ExecutorBench(levels: 2).Hear(new FenceOrdered(ExecutorBench.Order(listen: true)));
         for (var i = 0; i < 8 && walk.Sets == 0; i++) walk.Later(0.5).Hear(new FenceTick()).Hear(new PowerRead(walk.Now, new PowerReading(Power.On, "on", "chassis")));
         Assert.Equal(1, walk.Sets);
         // As after a first command without a wait: three rounds, then the next.
@@ -113,26 +113,26 @@ public sealed class LateAndDeafTests
         Assert.Equal(1, walk.Sets);
         Assert.Equal(2, walk.Hear(new PowerRead(walk.Now, new PowerReading(Power.On, "on", "chassis"))).Sets);
         // The next level of the same power-off entry.
-        walk.Answered().Hear(new FenceOrdered(WalkBench.Order(level: 1, listen: true)));
+        walk.Answered().Hear(new FenceOrdered(ExecutorBench.Order(level: 1, listen: true)));
         Assert.Equal(3, walk.Sets);
-        Assert.Equal(1, new WalkBench().Hear(new FenceOrdered(WalkBench.Order(standDown: false, listen: true))).Sets);
+        Assert.Equal(1, new ExecutorBench().Hear(new FenceOrdered(ExecutorBench.Order(standDown: false, listen: true))).Sets);
     }
 
     /// <summary>An own entry that is committed, its index.</summary>
-    private static long Decided(MindBench bench, long ticket)
+    private static long Decided(EngineBench bench, long ticket)
     {
         bench.Hear(new CommandReceived(ticket, new WantVm(Mail, ticket % 2 == 0, "operator"))).Commits();
         return bench.Mind.State.Index;
     }
 
-    private static readonly PeerSaid Heard = new(B, Hears(Verdict.Alive, At(100)));
+    private static readonly PeerVerdictReported Heard = new(B, Hears(Verdict.Alive, At(100)));
 
     [Fact]
     public void A_decision_loop_that_was_paused_is_late_whatever_wakes_it()
     {
-        var bench = MindBench.Loaded();
-        Assert.False(bench.Hear(new WellSaid(true, ""), 0.9).Mind.View.IsLate(new Timers()));
-        Assert.True(bench.Hear(new WellSaid(true, ""), 1.1).Mind.View.IsLate(new Timers()));
+        var bench = EngineBench.Loaded();
+        Assert.False(bench.Hear(new HostHealthReported(true, ""), 0.9).Mind.View.IsLate(new Timers()));
+        Assert.True(bench.Hear(new HostHealthReported(true, ""), 1.1).Mind.View.IsLate(new Timers()));
     }
 
     /// <summary>A starved host requests the fence of one whose agent alone is down. The witness gets its answers, and must act.</summary>
@@ -153,11 +153,11 @@ public sealed class LateAndDeafTests
     [Fact]
     public void A_host_with_a_fence_request_is_probed_at_once()
     {
-        var watch = new WatchBench().Beat().Later(1).Hear(new WatchTick()).Probe(true);
-        Assert.Equal(WatchAsk.None, watch.Later(0.1).Hear(new WatchTick()).Ask);
-        Assert.Equal(WatchAsk.Probe, watch.Hear(new LifeKnown(1, new Timers(), E(5))).Ask);
-        Assert.Equal(WatchAsk.None, watch.Later(0.1).Hear(new LifeKnown(1, new Timers(), E(5))).Ask);
-        Assert.Equal(WatchAsk.None, watch.Hear(new LifeKnown(1, new Timers())).Ask);
+        var watch = new WatchBench().Beat().Later(1).Hear(new DetectorTick()).Probe(true);
+        Assert.Equal(DetectorQueries.None, watch.Later(0.1).Hear(new DetectorTick()).Ask);
+        Assert.Equal(DetectorQueries.Probe, watch.Hear(new BootKnown(1, new Timers(), E(5))).Ask);
+        Assert.Equal(DetectorQueries.None, watch.Later(0.1).Hear(new BootKnown(1, new Timers(), E(5))).Ask);
+        Assert.Equal(DetectorQueries.None, watch.Hear(new BootKnown(1, new Timers())).Ask);
     }
 
     /// <summary>The witness's watch is silent, and it learns of the request only after the power-off entry.</summary>
@@ -185,9 +185,9 @@ public sealed class LateAndDeafTests
     [Fact]
     public void An_answer_of_a_host_with_a_fence_request_is_reported_at_once()
     {
-        var watch = new WatchBench().Beat().Later(1).Hear(new WatchTick()).Probe(true);
+        var watch = new WatchBench().Beat().Later(1).Hear(new DetectorTick()).Probe(true);
         Assert.Null(watch.Later(0.1).Probe(true).News);
-        watch.Hear(new LifeKnown(1, new Timers(), E(5)));
+        watch.Hear(new BootKnown(1, new Timers(), E(5)));
         Assert.NotNull(watch.Later(0.1).Probe(true).News);
     }
 
@@ -255,7 +255,7 @@ public sealed class LateAndDeafTests
     public void A_boot_that_has_just_joined_has_its_graces_from_its_join()
     {
         Case Joined(MemberName at, Verdict verdict, double ago) => TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).As(at)
-            .Sees(v => v with { Started = v.Now - Sec(1000), Peers = v.Peers.SetItem(A, Hears(verdict, null, ever: false) with { LifeLearned = v.Now - Sec(ago) }) });
+            .Sees(v => v with { Started = v.Now - Sec(1000), Peers = v.Peers.SetItem(A, Hears(verdict, null, ever: false) with { BootLearnedAt = v.Now - Sec(ago) }) });
         Joined(B, Verdict.AgentSilent, 14.9).Decides().ThenRecordsNo<FenceRequested>();
         Joined(B, Verdict.AgentSilent, 15.1).Decides().ThenRecords<FenceRequested>();
         Joined(B, Verdict.Silent, 14.9).Sees(W, Verdict.Silent, 16).Decides()
@@ -268,18 +268,18 @@ public sealed class LateAndDeafTests
     [Fact]
     public void The_decision_loop_knows_since_when_it_hears_heartbeats()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         Assert.Null(bench.Mind.View.HearsSince);
         bench.Hear(Heard, 1).Hear(Heard, 1);
         Assert.Equal(bench.Now - Sec(1), bench.Mind.View.HearsSince);
         // A paused member has heard nobody, whatever it hears first afterwards; one queued message is no pause.
-        bench.Passes(5).Mind.Receive(new MindTick(), bench.Now, DateTimeOffset.UnixEpoch, waited: Sec(2));
+        bench.Passes(5).Mind.Receive(new DecisionTick(), bench.Now, DateTimeOffset.UnixEpoch, waited: Sec(2));
         Assert.Equal(bench.Now - Sec(6), bench.Mind.View.HearsSince);
         bench.Hear(Heard, 1.1);
         Assert.Equal(bench.Now, bench.Mind.View.HearsSince);
-        bench.Hear(new PeerSaid(B, Hears(Verdict.Silent, bench.Now)), 0.1);
+        bench.Hear(new PeerVerdictReported(B, Hears(Verdict.Silent, bench.Now)), 0.1);
         Assert.Null(bench.Mind.View.HearsSince);
-        Assert.Null(bench.Hear(new MindTick(), 1.1).Mind.View.HearsSince);
+        Assert.Null(bench.Hear(new DecisionTick(), 1.1).Mind.View.HearsSince);
     }
 
     /// <summary>A deaf host asked, was refuted, and asked again as soon as another process answered: two entries each 0.4 s.</summary>
@@ -332,14 +332,14 @@ public sealed class LateAndDeafTests
     public void The_order_ends_when_quorum_is_lost_and_returns_with_it()
     {
         var armed = new FencingArmed(A, Arming.Fingerprint(TheSite().State, A), "its own MAC is in its slot");
-        var bench = MindBench.Loaded(B, Joins(A), Admits(A), Joins(B), Admits(B), armed, Asks(A, B, person: "operator"));
-        static FenceOrder? Off(MindBench b) => b.Effects.OfType<Obey>().LastOrDefault()?.Orders.Fences.GetValueOrDefault(A);
-        for (var i = 0; i < 10 && Off(bench) is null; i++) _ = bench.Sent is not null ? bench.Commits() : bench.Hear(new MindTick(), 0.1);
+        var bench = EngineBench.Loaded(B, Joins(A), Admits(A), Joins(B), Admits(B), armed, Asks(A, B, person: "operator"));
+        static FenceOrder? Off(EngineBench b) => b.Effects.OfType<OrdersChanged>().LastOrDefault()?.Orders.Fences.GetValueOrDefault(A);
+        for (var i = 0; i < 10 && Off(bench) is null; i++) _ = bench.Sent is not null ? bench.Commits() : bench.Hear(new DecisionTick(), 0.1);
         Assert.NotNull(Off(bench));
-        bench.Hear(new MindTick(), 6.1);
+        bench.Hear(new DecisionTick(), 6.1);
         Assert.False(bench.Mind.View.Quorate);
         Assert.Null(Off(bench));
-        Assert.Contains(bench.Effects, e => e is Obey);
+        Assert.Contains(bench.Effects, e => e is OrdersChanged);
         bench.Quorate();
         Assert.NotNull(Off(bench));
     }
@@ -348,7 +348,7 @@ public sealed class LateAndDeafTests
     [Fact]
     public void A_fencer_that_was_late_only_reads_until_it_has_listened()
     {
-        var walk = new WalkBench().Hear(new FenceOrdered(WalkBench.Order())).Later(0.1).Answered().Reads(Power.On);
+        var walk = new ExecutorBench().Hear(new FenceOrdered(ExecutorBench.Order())).Later(0.1).Answered().Reads(Power.On);
         walk.Later(40).Hear(new FenceTick(), waited: 39.8).Reads(Power.On);
         Assert.Empty(walk.Said);
         Assert.Equal(1, walk.Sets);
@@ -362,11 +362,11 @@ public sealed class LateAndDeafTests
     [Fact]
     public void An_order_that_waited_too_long_is_carried_out_after_listening()
     {
-        var walk = new WalkBench().Hear(new FenceOrdered(WalkBench.Order()), waited: 1.5);
+        var walk = new ExecutorBench().Hear(new FenceOrdered(ExecutorBench.Order()), waited: 1.5);
         Assert.Equal(0, walk.Sets);
         walk.Later(0.5).Sees(Verdict.Alive, walk.Now);
         Assert.Equal(FencerOutcome.StoodDown, Assert.Single(walk.Said).Outcome);
-        var silent = new WalkBench().Hear(new FenceOrdered(WalkBench.Order()), waited: 1.5);
+        var silent = new ExecutorBench().Hear(new FenceOrdered(ExecutorBench.Order()), waited: 1.5);
         for (var i = 0; i < 11; i++) silent.Later(0.2).Hear(new FenceTick()).Reads(Power.On);
         Assert.Equal(1, silent.Sets);
     }
@@ -374,7 +374,7 @@ public sealed class LateAndDeafTests
     [Fact]
     public void While_a_fencer_listens_no_reading_proves_anything()
     {
-        var walk = new WalkBench().Hear(new FenceOrdered(WalkBench.Order()), waited: 1.5);
+        var walk = new ExecutorBench().Hear(new FenceOrdered(ExecutorBench.Order()), waited: 1.5);
         for (var i = 0; i < 9; i++) walk.Later(0.2).Hear(new FenceTick()).Off();
         Assert.Equal((0, 0), (walk.Sets, walk.Said.Count));
         for (var i = 0; i < 2; i++) walk.Later(0.2).Hear(new FenceTick()).Off();
@@ -387,15 +387,15 @@ public sealed class LateAndDeafTests
     [Fact]
     public void An_echo_voids_a_reading_also_before_there_is_an_order()
     {
-        var walk = new WalkBench(agentLost: true).Later(20).Off().Later(0.1);
-        walk.Sees(Verdict.AgentSilent, null, hearsUs: walk.Now).Later(0.1).Hear(new FenceOrdered(WalkBench.Order())).Answered().Off();
+        var walk = new ExecutorBench(agentLost: true).Later(20).Off().Later(0.1);
+        walk.Sees(Verdict.AgentSilent, null, hearsUs: walk.Now).Later(0.1).Hear(new FenceOrdered(ExecutorBench.Order())).Answered().Off();
         Assert.Empty(walk.Said);
         Assert.Equal(FencerOutcome.Proven, Assert.Single(walk.Later(0.2).Off().Said).Outcome);
     }
 
     [Fact]
     public void A_persons_order_is_carried_out_though_it_waited() =>
-        Assert.Equal(1, new WalkBench().Hear(new FenceOrdered(WalkBench.Order(standDown: false)), waited: 5).Sets);
+        Assert.Equal(1, new ExecutorBench().Hear(new FenceOrdered(ExecutorBench.Order(standDown: false)), waited: 5).Sets);
 
     /// <summary>"waits for memory" left out the host on which it had failed, and the way out.</summary>
     [Fact]

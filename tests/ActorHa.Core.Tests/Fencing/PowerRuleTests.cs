@@ -114,10 +114,10 @@ public sealed class PowerRuleTests
     }
 
     /// <summary>A witness whose last write is long ago, in a cluster that fenced applejack.</summary>
-    private static MindBench Lonely(PowerOnPolicy policy = PowerOnPolicy.StayOff) => Asking(policy).Commits().Passes(10);
+    private static EngineBench Lonely(PowerOnPolicy policy = PowerOnPolicy.StayOff) => Asking(policy).Commits().Passes(10);
 
     /// <summary>The same; its first append is on its way.</summary>
-    private static MindBench Asking(PowerOnPolicy policy = PowerOnPolicy.StayOff) => new MindBench(Line(policy)).Quorate().Reads();
+    private static EngineBench Asking(PowerOnPolicy policy = PowerOnPolicy.StayOff) => new EngineBench(Line(policy)).Quorate().Reads();
 
     private static JournalLine Line(PowerOnPolicy policy)
     {
@@ -126,7 +126,7 @@ public sealed class PowerRuleTests
         return line;
     }
 
-    private static FenceOrder? Ordered(MindBench bench) => bench.Effects.OfType<Obey>().LastOrDefault()?.Orders.Fences.GetValueOrDefault(A);
+    private static FenceOrder? Ordered(EngineBench bench) => bench.Effects.OfType<OrdersChanged>().LastOrDefault()?.Orders.Fences.GetValueOrDefault(A);
 
     [Fact]
     public void Without_quorum_a_persons_command_is_carried_out_after_a_minute_and_recorded_later()
@@ -139,10 +139,10 @@ public sealed class PowerRuleTests
         bench.Hear(new CommandReceived(3, new PowerHost(A, true, false, "operator")));
         Assert.True(bench.Effects.OfType<AnswerCommand>().Single().Accepted);
         Assert.True(Ordered(bench) is { SwitchOn: true, Switch: -1 });
-        bench.Hear(new FencerSaid(A, new FencerReport(-1, 0, FencerOutcome.Proven, 1, true, null, "reads on")));
+        bench.Hear(new FenceProgressReported(A, new FencerReport(-1, 0, FencerOutcome.Proven, 1, true, null, "reads on")));
         Assert.Null(bench.Sent);
         bench.Quorate();
-        Assert.IsType<PowerOnEnded>(Assert.Single(MindBench.Entry(bench.Sent!).Events));
+        Assert.IsType<PowerOnEnded>(Assert.Single(EngineBench.Entry(bench.Sent!).Events));
         bench.Commits();
         Assert.Empty(bench.Mind.View.OnWithoutQuorum);
         Assert.Null(bench.Mind.State.Host(A).SwitchedOff);
@@ -154,14 +154,14 @@ public sealed class PowerRuleTests
     public void Without_quorum_a_minute_counts_from_the_newest_write_that_a_majority_took_however_late_that_is_heard()
     {
         var bench = Lonely();
-        bench.Passes(80).Hear(new PulseSettled(bench.Now - Sec(45), true, ""));
+        bench.Passes(80).Hear(new QuorumProbeSettled(bench.Now - Sec(45), true, ""));
         Assert.False(bench.Mind.View.Quorate);
         bench.Hear(new CommandReceived(1, new PowerHost(A, true, false, "operator")));
         // It counted for quorum-timeout.
         Assert.Contains("not quorate for 39 s: applejack may be powered on without a majority after 60 s", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
         Assert.Null(Ordered(bench));
         // An older answer, or one that says no, changes nothing; the minute passes.
-        bench.Passes(30).Hear(new PulseSettled(bench.Now, false, "")).Hear(new PulseSettled(bench.Now - Sec(80), true, ""));
+        bench.Passes(30).Hear(new QuorumProbeSettled(bench.Now, false, "")).Hear(new QuorumProbeSettled(bench.Now - Sec(80), true, ""));
         bench.Hear(new CommandReceived(2, new PowerHost(A, true, false, "operator")));
         Assert.True(bench.Effects.OfType<AnswerCommand>().Single().Accepted);
         Assert.Equal(-1, Ordered(bench)!.Switch);
@@ -172,7 +172,7 @@ public sealed class PowerRuleTests
     public void Without_quorum_a_member_that_reads_others_entries_leaves_it_to_them()
     {
         var line = Line(PowerOnPolicy.On);
-        var bench = new MindBench(line).Quorate().Reads().Commits().Passes(60);
+        var bench = new EngineBench(line).Quorate().Reads().Commits().Passes(60);
         line.Add(B, new VmWanted(Mail, false, "operator"));
         Assert.Null(Ordered(bench.Reads().Passes(59)));
         bench.Hear(new CommandReceived(1, new PowerHost(A, true, false, "operator")));
@@ -184,7 +184,7 @@ public sealed class PowerRuleTests
     [Fact]
     public void Without_quorum_a_member_that_was_paused_or_is_behind_powers_nothing_on()
     {
-        var bench = Lonely(PowerOnPolicy.On).Hear(new MindTick(), 70);
+        var bench = Lonely(PowerOnPolicy.On).Hear(new DecisionTick(), 70);
         Assert.Null(Ordered(bench));
         bench.Hear(new CommandReceived(1, new PowerHost(A, true, false, "operator")));
         Assert.Contains("witness was stalled or is behind: it waits for heartbeats", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
@@ -210,7 +210,7 @@ public sealed class PowerRuleTests
         Assert.Null(Ordered(Lonely().Passes(70)));
         var bench = Lonely(PowerOnPolicy.On).Passes(70);
         Assert.Equal(-1, Ordered(bench)!.Switch);
-        bench.Hear(new FencerSaid(A, new FencerReport(-1, 0, FencerOutcome.LevelFailed, 3, true, null, "no answer")));
+        bench.Hear(new FenceProgressReported(A, new FencerReport(-1, 0, FencerOutcome.LevelFailed, 3, true, null, "no answer")));
         Assert.Null(Ordered(bench.Passes(30)));
         Assert.Equal(-2, Ordered(bench.Passes(30))!.Switch);
     }
@@ -223,7 +223,7 @@ public sealed class PowerRuleTests
         Assert.Equal(-1, Ordered(bench)!.Switch);
         bench.Hear(new TailRead(bench.Journal.Head with { Hash = new string('0', 64) }, []));
         Assert.NotNull(bench.Mind.ReadOnly);
-        Assert.Empty(Assert.Single(bench.Effects.OfType<Obey>()).Orders.Fences);
+        Assert.Empty(Assert.Single(bench.Effects.OfType<OrdersChanged>()).Orders.Fences);
     }
 
     [Fact]

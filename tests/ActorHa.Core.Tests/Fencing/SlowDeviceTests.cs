@@ -34,6 +34,6 @@ public sealed class SlowDeviceTests
         Assert.Equal(hasFailed, walk.Said is [{ Outcome: FencerOutcome.LevelFailed }]);
     }
 
-    private static WalkBench Ordered(double measured) =>
-        new WalkBench().Hear(new DeviceMeasured(Sec(measured))).Hear(new FenceOrdered(WalkBench.Order()));
+    private static ExecutorBench Ordered(double measured) =>
+        new ExecutorBench().Hear(new DeviceMeasured(Sec(measured))).Hear(new FenceOrdered(ExecutorBench.Order()));
 }

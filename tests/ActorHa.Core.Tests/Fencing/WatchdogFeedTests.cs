@@ -13,41 +13,41 @@ public sealed class WatchdogFeedTests
     }
 
     /// <summary>Rainbowdash at rest, its promise in the journal; its first append (the agent's start) is committed.</summary>
-    private static MindBench Armed()
+    private static EngineBench Armed()
     {
         var line = new JournalLine().Add(B, Configures(WithDog));
         foreach (var e in new Event[] { Joins(A), Admits(A), Joins(B), Admits(B), new WatchdogArmed(B, I(1), Sec(10), Sec(6), "") }) line.Add(A, e);
-        var bench = new MindBench(line, B);
-        return bench.Hear(new WatchdogSaid(new(WatchdogCondition.Live, Sec(10), "iTCO_wdt"))).Quorate().Reads();
+        var bench = new EngineBench(line, B);
+        return bench.Hear(new WatchdogReported(new(WatchdogCondition.Live, Sec(10), "iTCO_wdt"))).Quorate().Reads();
     }
 
-    private static WatchdogOrder Order(MindBench bench) => Newest.TryGetValue(bench, out var o) ? o : throw new InvalidOperationException("no order yet");
+    private static WatchdogOrder Order(EngineBench bench) => Newest.TryGetValue(bench, out var o) ? o : throw new InvalidOperationException("no order yet");
 
-    private static readonly System.Runtime.CompilerServices.ConditionalWeakTable<MindBench, WatchdogOrder> Newest = [];
+    private static readonly System.Runtime.CompilerServices.ConditionalWeakTable<EngineBench, WatchdogOrder> Newest = [];
 
     /// <summary>Hears, and keeps the newest order.</summary>
-    private static MindBench Note(MindBench bench)
+    private static EngineBench Note(EngineBench bench)
     {
         if (bench.Effects.OfType<HoldWatchdog>().LastOrDefault() is { } h) Newest.AddOrUpdate(bench, h.Order);
         return bench;
     }
 
-    private static void Until(double seconds, MindBench bench) => Assert.Equal((WatchdogMode.Feed, At(seconds)), (Order(bench).Mode, Order(bench).Until));
+    private static void Until(double seconds, EngineBench bench) => Assert.Equal((WatchdogMode.Feed, At(seconds)), (Order(bench).Mode, Order(bench).Until));
 
     /// <summary>Started at 100 s, everything settled at 102 s.</summary>
-    private static MindBench AtRest()
+    private static EngineBench AtRest()
     {
         var bench = Note(Armed());
         Until(0, bench);
         Assert.False(Order(bench).MayFeed(bench.Now));
         var sent = bench.Sent ?? throw new InvalidOperationException("the agent's start is not recorded");
-        Note(bench.Hear(new MindTick(), 2));
+        Note(bench.Hear(new DecisionTick(), 2));
         bench.Journal.Add(sent.Bytes);
         return Calm(Note(bench.Hear(new AppendSettled(AppendFate.Committed, ""))));
     }
 
     /// <summary>What it has to record otherwise is recorded.</summary>
-    private static MindBench Calm(MindBench bench)
+    private static EngineBench Calm(EngineBench bench)
     {
         while (bench.Sent is not null) Note(bench.Commits());
         return bench;
@@ -56,7 +56,7 @@ public sealed class WatchdogFeedTests
     [Fact]
     public void Nothing_is_touched_before_the_journal_is_read_and_nothing_fed_before_a_write()
     {
-        var unread = new MindBench(new JournalLine(), B).Quorate();
+        var unread = new EngineBench(new JournalLine(), B).Quorate();
         Assert.Empty(unread.Effects.OfType<HoldWatchdog>());
         Assert.Equal(WatchdogMode.Feed, Order(Note(Armed())).Mode);
         Assert.False(Order(Note(Armed())).MayFeed(At(100)));
@@ -68,7 +68,7 @@ public sealed class WatchdogFeedTests
         // The previous agent may have sent a promise that is not committed yet. Feeding without knowing it could break that promise.
         var line = new JournalLine().Add(B, Configures(WithDog));
         foreach (var e in new Event[] { Joins(A), Admits(A), Joins(B), Admits(B) }) line.Add(A, e);
-        var bench = Note(new MindBench(line, B).Hear(new WatchdogSaid(new(WatchdogCondition.Live, Sec(10), "iTCO_wdt"))).Quorate().Reads());
+        var bench = Note(new EngineBench(line, B).Hear(new WatchdogReported(new(WatchdogCondition.Live, Sec(10), "iTCO_wdt"))).Quorate().Reads());
         Assert.Equal((WatchdogMode.Leave, "the start of this agent is not recorded yet"), (Order(bench).Mode, Order(bench).Because));
         Assert.False(Order(bench).MayFeed(bench.Now));
         Note(bench.Commits());
@@ -88,7 +88,7 @@ public sealed class WatchdogFeedTests
 
         var slow = Note(Armed());
         var append = slow.Sent!;
-        Note(slow.Hear(new MindTick(), 3));
+        Note(slow.Hear(new DecisionTick(), 3));
         slow.Journal.Add(append.Bytes);
         Note(slow.Hear(new AppendSettled(AppendFate.Committed, ""), 1));
         Until((sent + Sec(6)).Seconds, slow);
@@ -114,7 +114,7 @@ public sealed class WatchdogFeedTests
     {
         var bench = AtRest();
         var sent = bench.Now + Sec(0.5);
-        Note(bench.Hear(new PulseSettled(sent, true, "", bench.Mind.Head), 1.5));
+        Note(bench.Hear(new QuorumProbeSettled(sent, true, "", bench.Mind.Head), 1.5));
         Until((sent + Sec(6)).Seconds, bench);
     }
 
@@ -125,7 +125,7 @@ public sealed class WatchdogFeedTests
         var before = Order(bench).Until;
         bench.Journal.Add(W, new AgentStarted(W, RunOf(W), "1"));
         var sent = bench.Now + Sec(3);
-        Note(bench.Hear(new PulseSettled(sent, true, "", bench.Journal.Head), 4));
+        Note(bench.Hear(new QuorumProbeSettled(sent, true, "", bench.Journal.Head), 4));
         Assert.Equal(before, Order(bench).Until);
         Assert.True(bench.Mind.View.Quorate);
         Note(bench.Reads());
@@ -138,7 +138,7 @@ public sealed class WatchdogFeedTests
         var bench = AtRest();
         var before = Order(bench).Until;
         foreach (var head in new[] { null, bench.Mind.Head with { Index = 1 }, bench.Mind.Head with { Hash = "another" }, bench.Mind.Head with { Lineage = 2 } })
-            Note(bench.Hear(new PulseSettled(bench.Now, true, "", head), 1));
+            Note(bench.Hear(new QuorumProbeSettled(bench.Now, true, "", head), 1));
         Assert.Equal(before, Order(bench).Until);
     }
 
@@ -149,7 +149,7 @@ public sealed class WatchdogFeedTests
         bench.Journal.Add(A, Asks(B, A));
         Note(bench.Reads());
         Assert.Equal(WatchdogMode.Starve, Order(bench).Mode);
-        Note(bench.Hear(new PulseSettled(bench.Now, true, "", bench.Journal.Head), 0.1));
+        Note(bench.Hear(new QuorumProbeSettled(bench.Now, true, "", bench.Journal.Head), 0.1));
         Assert.Equal(WatchdogMode.Starve, Order(bench).Mode);
         Assert.False(Order(bench).MayFeed(bench.Now));
     }
@@ -160,7 +160,7 @@ public sealed class WatchdogFeedTests
         var bench = AtRest();
         bench.Journal.Add(A, Asks(B, A));
         Note(bench.Reads());
-        Assert.IsType<FenceWithdrawn>(MindBench.Entry(bench.Sent!).Events.Single());
+        Assert.IsType<FenceWithdrawn>(EngineBench.Entry(bench.Sent!).Events.Single());
         var sent = bench.Now;
         Assert.Equal(WatchdogMode.Starve, Order(bench).Mode);
         Note(bench.Commits());
@@ -185,11 +185,11 @@ public sealed class WatchdogFeedTests
         // The VM was there before the watchdog was configured.
         var line = new JournalLine();
         foreach (var e in new Event[] { Configures(), Joins(A), Admits(A), Joins(B), Admits(B), new AgentStarted(B, RunOf(B), ""), new VmAssigned(Mail, B, I(1), E(1)), Configures(WithDog, 2) }) line.Add(A, e);
-        var bench = new MindBench(line, B).Quorate();
+        var bench = new EngineBench(line, B).Quorate();
         Calm(Note(bench.Reads()));
         Assert.Equal(WatchdogMode.Hold, Order(bench).Mode);
-        Note(bench.Hear(new WatchdogSaid(new(WatchdogCondition.Live, Sec(10), "iTCO_wdt"))));
-        Assert.IsType<WatchdogArmed>(MindBench.Entry(bench.Sent!).Events.Single());
+        Note(bench.Hear(new WatchdogReported(new(WatchdogCondition.Live, Sec(10), "iTCO_wdt"))));
+        Assert.IsType<WatchdogArmed>(EngineBench.Entry(bench.Sent!).Events.Single());
         Assert.IsType<HoldWatchdog>(bench.Effects[0]);
         Assert.Equal(WatchdogMode.Feed, Order(bench).Mode);
         Note(bench.Commits());
@@ -212,13 +212,13 @@ public sealed class WatchdogFeedTests
             Calm(Note(bench.Hear(new VmStatusReported(vm, absent))));
         }
         Assert.Equal(WatchdogMode.Release, Order(bench).Mode);
-        if (wordWasOnItsWay) bench.Hear(new WatchdogSaid(live));
+        if (wordWasOnItsWay) bench.Hear(new WatchdogReported(live));
 
         Calm(Note(bench.Hear(new VmStatusReported(Mail, absent with { Condition = VmCondition.Unknown }))));
         Assert.Equal(WatchdogMode.Hold, Order(bench).Mode);
         Assert.Null(bench.Mind.State.Host(B).Watchdog);
 
-        Calm(Note(bench.Hear(new WatchdogSaid(live with { Releases = Order(bench).Releases }))));
+        Calm(Note(bench.Hear(new WatchdogReported(live with { Releases = Order(bench).Releases }))));
         Assert.NotNull(bench.Mind.State.Host(B).Watchdog);
     }
 
@@ -229,7 +229,7 @@ public sealed class WatchdogFeedTests
         var before = Order(bench).Until;
         Note(bench.Hear(new TailRead(bench.Journal.Head, [new RawEntry(bench.Mind.State.Index + 1, new byte[] { 1 })])));
         Assert.NotNull(bench.Mind.ReadOnly);
-        Note(bench.Hear(new PulseSettled(bench.Now + Sec(2), true, "", bench.Mind.Head), 3));
+        Note(bench.Hear(new QuorumProbeSettled(bench.Now + Sec(2), true, "", bench.Mind.Head), 3));
         Assert.Equal(before, Order(bench).Until);
     }
 
@@ -251,12 +251,12 @@ public sealed class WatchdogFeedTests
     {
         var bench = AtRest();
         var before = Order(bench).Until;
-        Note(bench.Hear(new PulseSettled(bench.Now + Sec(1), false, "", bench.Mind.Head), 2));
+        Note(bench.Hear(new QuorumProbeSettled(bench.Now + Sec(1), false, "", bench.Mind.Head), 2));
         Assert.Equal(before, Order(bench).Until);
     }
 
     [Fact]
-    public void An_order_that_stays_the_same_is_given_once() => Assert.Empty(AtRest().Hear(new MindTick(), 0.1).Effects.OfType<HoldWatchdog>());
+    public void An_order_that_stays_the_same_is_given_once() => Assert.Empty(AtRest().Hear(new DecisionTick(), 0.1).Effects.OfType<HoldWatchdog>());
 
     [Fact]
     public void Only_holding_and_feeding_in_time_restart_the_timer()

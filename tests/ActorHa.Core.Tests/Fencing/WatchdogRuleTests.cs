@@ -33,7 +33,7 @@ public sealed class WatchdogRuleTests
     {
         var line = new JournalLine().Add(B, Configures(b => b.Hosts[A] = b.Hosts[A] with { Watchdog = Dog }));
         foreach (var e in new Event[] { Joins(A), Admits(A), new AgentStarted(A, RunOf(A), "1"), Arms(A) }) line.Add(B, e);
-        var bench = new MindBench(line, A).Quorate().Reads();
+        var bench = new EngineBench(line, A).Quorate().Reads();
         if (bench.Sent is not null) bench.Commits();
         bench.Hear(new CommandReceived(1, new WantVm(Mail, false, "operator")), 3);
         var first = bench.Now;

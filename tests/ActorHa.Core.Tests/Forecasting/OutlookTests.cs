@@ -22,5 +22,5 @@ public sealed class OutlookTests
         Assert.Contains("does not run: waits for memory", Of(site.WithMemory(A, 1).WithMemory(B, 1), new WantVm(Mail, true, "ann")));
     }
 
-    private static string Of(Case c, Command command) => Outlook.Of(c.State, c.View, CommandDecider.Decide(c.State, c.View, command));
+    private static string Of(Case c, Command command) => CommandConsequences.Of(c.State, c.View, CommandDecider.Decide(c.State, c.View, command));
 }

@@ -79,10 +79,10 @@ public sealed class OutsideTests
     {
         var supervisor = new VmLifecycle(At(1), Sec(1));
         supervisor.Receive(new VmOrdered(VmOrder.Watch(E(1))), At(2));
-        supervisor.Receive(new VmLooked(7, E(1), At(3)), At(3));
+        supervisor.Receive(new VmScanned(7, E(1), At(3)), At(3));
         supervisor.Receive(new VmEnded(7, false, "migrated") { WasMigrated = true }, At(4));
         supervisor.Receive(new VmOrdered(VmOrder.Watch(E(2))), At(5));
-        supervisor.Receive(new VmLooked(null, null, At(6)) { Activity = new() { WasMigrated = true } }, At(6));
+        supervisor.Receive(new VmScanned(null, null, At(6)) { Activity = new() { WasMigrated = true } }, At(6));
         Assert.Equal(E(1), supervisor.Seen.MigratedUnder);
     }
 }

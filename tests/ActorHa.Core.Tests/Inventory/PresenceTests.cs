@@ -29,9 +29,9 @@ public sealed class PresenceTests
     public void A_vm_runs_elsewhere_also_if_it_runs_here_too()
     {
         var c = SiteOf("libvirt").As(A);
-        Assert.False(Copies.RunsElsewhere(c.State, c.View, Mail));
-        Assert.True(Copies.RunsElsewhere(c.And(ReportedOnB).State, c.View, Mail));
-        Assert.True(Copies.RunsElsewhere(c.As(B).State, c.View, Mail));
+        Assert.False(VmProcesses.RunsElsewhere(c.State, c.View, Mail));
+        Assert.True(VmProcesses.RunsElsewhere(c.And(ReportedOnB).State, c.View, Mail));
+        Assert.True(VmProcesses.RunsElsewhere(c.As(B).State, c.View, Mail));
     }
 
     [Fact]

@@ -34,8 +34,8 @@ public sealed class LongJournalTests
         }));
         for (var i = 0; i < entries; i++) line.Add(B, new VmWanted(Mail, i % 2 == 0, "operator"));
         // Once for what is made only once.
-        new MindBench(line).Reads();
-        var bench = new MindBench(line);
+        new EngineBench(line).Reads();
+        var bench = new EngineBench(line);
         var before = GC.GetAllocatedBytesForCurrentThread();
         bench.Reads();
         var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
@@ -50,7 +50,7 @@ public sealed class LongJournalTests
     [InlineData(20)]
     public void A_member_that_computes_another_state_names_the_entry_and_stops_reading(int other)
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         while (bench.Journal.Head.Index < 20)
         {
             var entry = bench.Journal.Entry(B, new VmWanted(Mail, bench.Journal.Head.Index % 2 == 0, "operator"));
@@ -64,7 +64,7 @@ public sealed class LongJournalTests
     [Fact]
     public void An_unreadable_entry_in_a_long_tail_ends_the_tail_there()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         for (var i = 0; i < 5; i++) bench.Journal.Add(B, new VmWanted(Mail, i % 2 == 0, "operator"));
         RawEntry[] tail = [.. bench.Journal.Raws.Skip(2).Select(r => r.Index == 5 ? r with { Bytes = "{}"u8.ToArray() } : r)];
         bench.Hear(new TailRead(bench.Journal.Head, tail));

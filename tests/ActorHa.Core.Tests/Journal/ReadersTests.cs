@@ -169,7 +169,7 @@ public sealed class ReadersTests
     [Fact]
     public void A_member_that_meets_an_entry_of_a_newer_version_names_the_member_that_runs_it()
     {
-        var bench = MindBench.Loaded(W, new AgentStarted(B, AgentRun.Of(new Version(7, 1, 0), "x"), "7.1.0"));
+        var bench = EngineBench.Loaded(W, new AgentStarted(B, AgentRun.Of(new Version(7, 1, 0), "x"), "7.1.0"));
         var text = Encoding.UTF8.GetString(JournalCodec.Encode(bench.Journal.Entry(B, new VmSteady(Mail, E(1)))));
         var later = Encoding.UTF8.GetBytes(text.Replace("VmSteady", "VmSang", StringComparison.Ordinal));
         bench.Hear(new TailRead(bench.Journal.Head with { Index = 3 }, [new RawEntry(3, later)]));

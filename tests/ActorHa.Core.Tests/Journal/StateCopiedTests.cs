@@ -24,11 +24,11 @@ public sealed class StateCopiedTests
     [InlineData(25)]
     public void A_member_that_starts_from_its_history_database_knows_and_decides_the_same(int at)
     {
-        var whole = Answered(Begun().Hear(new MindTick()));
+        var whole = Answered(Begun().Hear(new DecisionTick()));
         var copied = Begun().Hear(CopyAt(at));
         Assert.Equal(at - 1, copied.Effects.OfType<ReadTail>().Single().After);
         Answered(copied);
-        Assert.True(copied.Effects.OfType<CopyJudged>().Single().Believed);
+        Assert.True(copied.Effects.OfType<SnapshotJudged>().Single().Believed);
         Assert.Equal((whole.Mind.Head, JournalCodec.Hash(whole.Mind.State)), (copied.Mind.Head, JournalCodec.Hash(copied.Mind.State)));
         var (one, other) = (Decided(whole), Decided(copied));
         Assert.Equal(JournalCodec.Encode(one), JournalCodec.Encode(other));
@@ -39,7 +39,7 @@ public sealed class StateCopiedTests
     [Fact]
     public void A_copy_that_comes_amid_the_reading_saves_the_rest()
     {
-        var bench = Begun().Hear(new MindTick()).Hear(CopyAt(20));
+        var bench = Begun().Hear(new DecisionTick()).Hear(CopyAt(20));
         Assert.Empty(bench.Effects.OfType<ReadTail>());
         bench.Hear(new TailRead(Journal.Head, [.. Journal.Raws.Take(5)]));
         Assert.Equal(19, bench.Effects.OfType<ReadTail>().Single().After);
@@ -66,7 +66,7 @@ public sealed class StateCopiedTests
         };
         var bench = Begun(wrong == "after the end" ? Journal.Head with { Index = 30 } : Journal.Head).Hear(copy);
         if (wrong != "after what was seen") Answered(bench);
-        var judged = bench.Effects.OfType<CopyJudged>().Single();
+        var judged = bench.Effects.OfType<SnapshotJudged>().Single();
         Assert.False(judged.Believed);
         Assert.Contains(because, judged.Because, StringComparison.Ordinal);
         Assert.Equal(0, bench.Mind.State.Index);
@@ -79,9 +79,9 @@ public sealed class StateCopiedTests
     [Fact]
     public void A_member_that_has_read_to_the_end_needs_no_history_database()
     {
-        var bench = Answered(Begun().Hear(new MindTick()));
+        var bench = Answered(Begun().Hear(new DecisionTick()));
         var known = bench.Mind.State;
-        Assert.False(bench.Hear(CopyAt(25)).Effects.OfType<CopyJudged>().Single().Believed);
+        Assert.False(bench.Hear(CopyAt(25)).Effects.OfType<SnapshotJudged>().Single().Believed);
         Assert.DoesNotContain(bench.Effects, e => e is ReadTail);
         Assert.Same(known, bench.Mind.State);
     }
@@ -97,7 +97,7 @@ public sealed class StateCopiedTests
         Assert.Null(bench.Quorate().Sent);
     }
 
-    private static StateCopied CopyAt(int index)
+    private static SnapshotOffered CopyAt(int index)
     {
         var entries = Journal.Raws.Take(index).ToList();
         var state = entries.Aggregate(ClusterState.Empty, (s, raw) => s.Evolve(JournalCodec.Decode(raw.Bytes.Span)));
@@ -105,20 +105,20 @@ public sealed class StateCopiedTests
         return new(head, JournalCodec.DecodeState(JournalCodec.Encode(state)));
     }
 
-    private static MindBench Begun(JournalHead? seen = null) => new(Journal, seen: seen ?? Journal.Head, listens: false);
+    private static EngineBench Begun(JournalHead? seen = null) => new(Journal, seen: seen ?? Journal.Head, listens: false);
 
     /// <summary>The journal answers the request.</summary>
-    private static MindBench Answered(MindBench bench)
+    private static EngineBench Answered(EngineBench bench)
     {
         var after = bench.Effects.OfType<ReadTail>().Last().After;
         return bench.Hear(new TailRead(Journal.Head, [.. Journal.Raws.Where(r => r.Index > after)]));
     }
 
     /// <summary>What it writes first.</summary>
-    private static JournalEntry Decided(MindBench bench)
+    private static JournalEntry Decided(EngineBench bench)
     {
         bench.Quorate();
-        while (bench.Sent is null && bench.Now < At(130)) bench.Hear(new MindTick(), 0.2);
-        return MindBench.Entry(bench.Sent!);
+        while (bench.Sent is null && bench.Now < At(130)) bench.Hear(new DecisionTick(), 0.2);
+        return EngineBench.Entry(bench.Sent!);
     }
 }

@@ -11,7 +11,7 @@ public sealed partial class KernelRules
     [Fact]
     public void Rule_1_an_append_that_met_another_head_is_decided_again_and_never_resent()
     {
-        var bench = MindBench.Loaded();
+        var bench = EngineBench.Loaded();
         var first = bench.Sent!;
         Assert.Equal(bench.Journal.Head, first.Expected);
 
@@ -22,14 +22,14 @@ public sealed partial class KernelRules
         bench.Reads();
         Assert.Equal(2, bench.Sent!.Expected.Index);
         Assert.Equal(bench.Journal.Head, bench.Sent.Expected);
-        Assert.NotEqual(MindBench.Entry(first).Id, MindBench.Entry(bench.Sent).Id);
+        Assert.NotEqual(EngineBench.Entry(first).Id, EngineBench.Entry(bench.Sent).Id);
         Assert.Empty(bench.Mind.View.OwnEntries);
     }
 
     [Fact]
     public void Rule_1_compare_head_a_conflict_gives_no_permission()
     {
-        var bench = MindBench.Loaded();
+        var bench = EngineBench.Loaded();
         bench.Conflicts();
         Assert.Empty(bench.Mind.View.OwnEntries);
         Assert.Equal(1, bench.Mind.State.Index);
@@ -212,8 +212,8 @@ public sealed partial class KernelRules
     [Fact]
     public void Rule_6_readings_younger_than_the_join_an_off_asked_before_it_counts_for_nothing()
     {
-        var walk = new WalkBench();
-        walk.Hear(new FenceOrdered(WalkBench.Order())).Answered();
+        var walk = new ExecutorBench();
+        walk.Hear(new FenceOrdered(ExecutorBench.Order())).Answered();
         var asked = walk.Now;
         walk.Later(0.5).Hear(new FenceTarget(I(2), 1, new Timers(), AgentLost: false));
         walk.Off(asked).Later(0.3);
@@ -333,11 +333,11 @@ public sealed partial class KernelRules
     [Fact]
     public void Rule_9_the_fencer_sends_nothing_without_an_order()
     {
-        var walk = new WalkBench();
+        var walk = new ExecutorBench();
         walk.Hear(new TargetSeen(Hears(Verdict.Silent, null))).Hear(new FenceTick());
         walk.Off();
         Assert.DoesNotContain(walk.All, e => e is SendPowerOff or SendPowerOn);
-        walk.Hear(new FenceOrdered(WalkBench.Order(switching: 21)));
+        walk.Hear(new FenceOrdered(ExecutorBench.Order(switching: 21)));
         Assert.Equal([new SendPowerOff(0, 21)], walk.Effects);
     }
 
@@ -418,7 +418,7 @@ public sealed partial class KernelRules
     public void Rule_14_a_power_off_entry_that_is_sent_again_keeps_its_first_timestamps()
     {
         var c = Case.TheSite();
-        var bench = MindBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
+        var bench = EngineBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
         bench.Hear(new CommandReceived(1, new PowerHost(A, On: false, Force: false, "operator")));
         Assert.Equal(A, Assert.Single(bench.Sent!.Stamps));
         // The first sending may be the one that was committed: a stamp taken now would be younger than that.

@@ -59,7 +59,7 @@ public sealed partial class KernelRules
         Assert.Null(engine.ReadOnly);
 
         store.Tell(engine, new GenerationHeard(Generations.AfterRecovery(2)));
-        Assert.True(store.Effects.OfType<Obey>().Last().Orders.KillAll);
+        Assert.True(store.Effects.OfType<OrdersChanged>().Last().Orders.KillAll);
         var rebooted = store.Start(seen: store.Effects.OfType<KeepSeenHead>().Single().Head);
         store.Tell(rebooted, new CommandReceived(1, new AcceptJournal(rebooted.State.Config.Name, "ann")));
         Assert.Equal(LostMembers.Superseded(B), rebooted.ReadOnly);

@@ -86,7 +86,7 @@ public sealed partial class KernelRules
     {
         var c = Replicated(ReplicaOf(1)).And(new HostLeaving(A, I(1)));
         c.Settle();
-        Assert.True(ReplicaHosts.IsToSend(c.State, Mail, A));
+        Assert.True(ZfsReplicaHosts.IsToSend(c.State, Mail, A));
         Assert.Empty(Steps(SourceLost(c)));
     }
 
@@ -117,7 +117,7 @@ public sealed partial class KernelRules
     public void Rule_25_after_a_restore_a_replica_counts_only_once_its_job_has_run_again()
     {
         var c = Replicated(ReplicaOf(100)).And(new JournalRestored("ann"));
-        IEnumerable<MemberName> Candidates() => ReplicaHosts.ForFailover(c.State, c.State.Config.Vms[Mail], c.State.Vm(Mail).Replication!);
+        IEnumerable<MemberName> Candidates() => ZfsReplicaHosts.ForFailover(c.State, c.State.Config.Vms[Mail], c.State.Vm(Mail).Replication!);
         Assert.Empty(Candidates());
         Looks(c, ReplicaOf(100)).Settle();
         Assert.Empty(Candidates());

@@ -166,7 +166,7 @@ public sealed partial class KernelRules
     public void Rule_23_a_copy_that_an_operator_has_promoted_is_recorded_as_the_writer_only_if_it_is_the_newest()
     {
         static bool IsRecorded(PeerCopy peer, ReplicaCopy copy) =>
-            Replicas.News(LostApplejack(OnDrbd(peer)).State, B, copy, long.MaxValue) is not null;
+            DrbdCopies.News(LostApplejack(OnDrbd(peer)).State, B, copy, long.MaxValue) is not null;
         Assert.True(IsRecorded(PeerCopy.Current, Alone with { IsPrimary = true }));
         Assert.False(IsRecorded(PeerCopy.Current, Alone));
         Assert.False(IsRecorded(PeerCopy.Current, InSync with { IsPrimary = true, IsPeerPrimary = true }));
@@ -176,7 +176,7 @@ public sealed partial class KernelRules
     [Fact]
     public void Rule_23_only_a_primary_outdates_the_other_copy_and_never_a_newer_one()
     {
-        static PeerCopy? Recorded(PeerCopy peer, ReplicaCopy copy) => Replicas.News(OnDrbd(peer).State, A, copy, long.MaxValue)?.Peer;
+        static PeerCopy? Recorded(PeerCopy peer, ReplicaCopy copy) => DrbdCopies.News(OnDrbd(peer).State, A, copy, long.MaxValue)?.Peer;
         Assert.Equal(PeerCopy.Outdated, Recorded(PeerCopy.Current, Alone with { IsPrimary = true }));
         Assert.Null(Recorded(PeerCopy.Current, Alone));
         Assert.Null(Recorded(PeerCopy.Newer, Alone with { IsPrimary = true }));
@@ -187,9 +187,9 @@ public sealed partial class KernelRules
     public void Rule_23_an_unguarded_copy_is_used_after_a_move_only_as_primary_and_in_sync()
     {
         var s = OnDrbd(PeerCopy.Unguarded).Released(Mail).State;
-        Assert.Null(Replicas.WhyNotUse(s, B, InSync with { IsPrimary = true }));
-        Assert.NotNull(Replicas.WhyNotUse(s, B, InSync));
-        Assert.NotNull(Replicas.WhyNotUse(s, B, Alone with { IsPrimary = true }));
+        Assert.Null(DrbdCopies.WhyNotUse(s, B, InSync with { IsPrimary = true }));
+        Assert.NotNull(DrbdCopies.WhyNotUse(s, B, InSync));
+        Assert.NotNull(DrbdCopies.WhyNotUse(s, B, Alone with { IsPrimary = true }));
     }
 
     [Fact]

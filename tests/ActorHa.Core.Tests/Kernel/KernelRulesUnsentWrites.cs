@@ -19,7 +19,7 @@ public sealed partial class KernelRules
     {
         var c = Replicated(ReplicaOf(1)).And(new ClusterStopBegan("ups", true, null), new VmReleased(Mail, E(1), false)).As(A);
         Assert.Equal(new(ReplicationAction.Send) { Peer = B }, Assert.Single(Steps(c)));
-        Assert.True(ReplicaHosts.IsToSend(c.State, Mail, B));
+        Assert.True(ZfsReplicaHosts.IsToSend(c.State, Mail, B));
         Done(c, ReplicationAnswer.Done with { Snapshot = ReplicaOf(age).Snapshot }).Settle();
         return c;
     }
@@ -149,7 +149,7 @@ public sealed partial class KernelRules
     {
         var c = BesideAnOlderMember(Replicated(ReplicaOf(1)));
         c.And(new ClusterStopBegan("ups", true, null), new VmReleased(Mail, E(1), false));
-        Assert.False(ReplicaHosts.IsToSend(c.State, Mail, A));
+        Assert.False(ZfsReplicaHosts.IsToSend(c.State, Mail, A));
     }
 
     [Fact]

@@ -1,11 +1,11 @@
 namespace ActorHa.Core.Tests;
 
 /// <summary>One fencer, whose device the test plays.</summary>
-internal sealed class WalkBench
+internal sealed class ExecutorBench
 {
     private readonly FenceExecutor _walk;
 
-    public WalkBench(int levels = 1, Timers? timers = null, bool agentLost = false)
+    public ExecutorBench(int levels = 1, Timers? timers = null, bool agentLost = false)
     {
         _walk = new FenceExecutor(timers ?? new Timers(), Now);
         Hear(new FenceTarget(Cast.I(1), levels, timers ?? new Timers(), agentLost));
@@ -20,35 +20,35 @@ internal sealed class WalkBench
     /// <summary>Every report so far that has ended an order.</summary>
     public IReadOnlyList<FencerReport> Said => [.. Reports.Where(report => report.Outcome != FencerOutcome.Working)];
 
-    public IEnumerable<FencerReport> Reports => All.OfType<SayFence>().Select(s => s.Report);
+    public IEnumerable<FencerReport> Reports => All.OfType<ReportFence>().Select(s => s.Report);
 
     public int Sets => All.Count(e => e is SendPowerOff);
 
     public static FenceOrder Order(long switching = 20, int level = 0, bool on = false, bool standDown = true, long request = 5, bool listen = false) =>
         new(switching, Cast.E(request), Cast.I(1), level, on, standDown, listen);
 
-    public WalkBench Later(double seconds)
+    public ExecutorBench Later(double seconds)
     {
         Now += Cast.Sec(seconds);
         return this;
     }
 
-    public WalkBench Hear(FenceMessage message, double waited = 0, PeerView? newest = null)
+    public ExecutorBench Hear(FenceMessage message, double waited = 0, PeerView? newest = null)
     {
         Effects = _walk.Receive(message, Now, Cast.Sec(waited), newest);
         All.AddRange(Effects);
         return this;
     }
 
-    public WalkBench Answered() => Hear(new SetDone(true, false, "accepted"));
+    public ExecutorBench Answered() => Hear(new PowerCommandEnded(true, false, "accepted"));
 
-    public WalkBench Unanswered() => Hear(new SetDone(false, false, "no answer"));
+    public ExecutorBench Unanswered() => Hear(new PowerCommandEnded(false, false, "no answer"));
 
-    public WalkBench Off(Instant? asked = null, string source = "chassis") => Reads(Power.Off, asked, source);
+    public ExecutorBench Off(Instant? asked = null, string source = "chassis") => Reads(Power.Off, asked, source);
 
-    public WalkBench Reads(Power power, Instant? asked = null, string source = "chassis") => Hear(new PowerRead(asked ?? Now, new PowerReading(power, source, $"reads {power}")));
+    public ExecutorBench Reads(Power power, Instant? asked = null, string source = "chassis") => Hear(new PowerRead(asked ?? Now, new PowerReading(power, source, $"reads {power}")));
 
-    public WalkBench Sees(Verdict verdict, Instant? heard, Instant? hearsUs = null) => Hear(new TargetSeen(Cast.Hears(verdict, heard, hearsUs)));
+    public ExecutorBench Sees(Verdict verdict, Instant? heard, Instant? hearsUs = null) => Hear(new TargetSeen(Cast.Hears(verdict, heard, hearsUs)));
 }
 
 /// <summary>One failure detector for applejack, whose heartbeats the test sends; boot 1 is the newest.</summary>
@@ -60,12 +60,12 @@ internal sealed class WatchBench
     public WatchBench(bool isHost = true)
     {
         _watch = new PeerFailureDetector(isHost ? Cast.A : Cast.W, isHost, new Timers(), Now);
-        Hear(new LifeKnown(isHost ? 1u : 0u, new Timers()));
+        Hear(new BootKnown(isHost ? 1u : 0u, new Timers()));
     }
 
     public Instant Now { get; private set; } = Cast.At(100);
 
-    public WatchAsk Ask { get; private set; }
+    public DetectorQueries Ask { get; private set; }
 
     /// <summary>The last view that the decision loop got; null = none.</summary>
     public PeerView? News { get; private set; }
@@ -77,7 +77,7 @@ internal sealed class WatchBench
 
     public TimeSpan UntilLook => _watch.NextLook(Now) - Now;
 
-    public Verdict Verdict => Hear(new WatchTick()).View.Verdict;
+    public Verdict Verdict => Hear(new DetectorTick()).View.Verdict;
 
     public WatchBench Later(double seconds)
     {
@@ -85,7 +85,7 @@ internal sealed class WatchBench
         return this;
     }
 
-    public WatchBench Hear(WatchMessage message)
+    public WatchBench Hear(DetectorMessage message)
     {
         (Ask, Seen, News) = _watch.Receive(message, Now);
         return this;

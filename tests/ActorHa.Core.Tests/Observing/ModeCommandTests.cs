@@ -121,7 +121,7 @@ public sealed class ModeCommandTests
         var watchdog = new WatchdogConfig("/dev/watchdog0", Sec(10), false, true);
         var c = TheSite(b => b.Hosts[A] = b.Hosts[A] with { Watchdog = watchdog }).And(new WatchdogArmed(A, I(1), Sec(10), Sec(6), ""));
         c.As(A).After(Unprotect);
-        var said = new GiveBackSaid(c.Index, "libvirt does not answer", [], []);
+        var said = new GiveBackReported(c.Index, "libvirt does not answer", [], []);
         Assert.IsType<WatchdogDisarmed>(Assert.Single(c.Sees(v => v with { GiveBack = said }).Settle()));
         Assert.Equal(WatchdogMode.Release, WatchdogFeed.Empty.Order(c.State, c.View, null).Mode);
         c.Commands(Protect).ThenNothing("applejack has not finished");

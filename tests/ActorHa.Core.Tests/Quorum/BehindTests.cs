@@ -10,12 +10,12 @@ public sealed class BehindTests
 {
     private static readonly WantVm Order = new(Mail, false, "operator");
 
-    private static PeerSaid Says(MemberName peer, Verdict verdict, long index) => new(peer, Hears(verdict, At(100)) with { JournalPosition = index });
+    private static PeerVerdictReported Says(MemberName peer, Verdict verdict, long index) => new(peer, Hears(verdict, At(100)) with { JournalPosition = index });
 
     [Fact]
     public void Entries_that_another_member_has_seen_beyond_the_journals_end_are_waited_for()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         var end = bench.Mind.State.Index;
         Assert.Contains(bench.Hear(Says(B, Verdict.Alive, end + 1)).Effects, e => e is ReadTail);
         Assert.Null(bench.Hear(new CommandReceived(1, Order)).Sent);
@@ -30,7 +30,7 @@ public sealed class BehindTests
     [InlineData(Verdict.AgentSilent)]
     public void A_member_that_is_no_longer_heard_delays_nothing(Verdict verdict)
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         bench.Hear(Says(B, verdict, bench.Mind.State.Index + 1));
         Assert.NotNull(bench.Hear(new CommandReceived(1, Order)).Sent);
     }
@@ -38,12 +38,12 @@ public sealed class BehindTests
     [Fact]
     public void Being_behind_is_reported_when_it_lasts_and_commands_are_answered()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         var end = bench.Mind.State.Index;
         bench.Hear(Says(A, Verdict.Alive, end)).Hear(Says(B, Verdict.Alive, end + 3)).Hear(new CommandReceived(7, Order), 0.1).Quorate();
-        for (var i = 0; i < 9; i++) bench.Hear(new MindTick(), 0.2).Quorate();
+        for (var i = 0; i < 9; i++) bench.Hear(new DecisionTick(), 0.2).Quorate();
         Assert.DoesNotContain(bench.Refusals, r => r.Contains("has seen entry", StringComparison.Ordinal));
-        bench.Hear(new MindTick(), 0.2);
+        bench.Hear(new DecisionTick(), 0.2);
         Assert.Contains(bench.Refusals, r => r == $"read-only: rainbowdash has seen entry {end + 3}, the journal as witness reads it ends at {end}: nothing is decided on it");
         Assert.True(Assert.Single(bench.Mind.Refusals).Alarm);
         var answer = Assert.Single(bench.Effects.OfType<AnswerCommand>());
@@ -59,22 +59,22 @@ public sealed class BehindTests
     [Fact]
     public void A_write_accepted_before_a_later_generation_began_gives_no_quorum()
     {
-        var bench = MindBench.AtRest().Reads().Quorate();
+        var bench = EngineBench.AtRest().Reads().Quorate();
         var before = bench.Now;
-        Assert.False(bench.Hear(new PulseSettled(before + Sec(0.1), true, "", Later), 0.2).Mind.View.Quorate);
+        Assert.False(bench.Hear(new QuorumProbeSettled(before + Sec(0.1), true, "", Later), 0.2).Mind.View.Quorate);
         Assert.Contains(bench.Refusals, r => r.Contains("a majority accepts its writes, but its reads of the journal are stale", StringComparison.Ordinal));
         // A late answer is from before, too. It was restored once more: the majority has our generation.
-        Assert.False(bench.Hear(new PulseSettled(before, true, "", bench.Mind.Head)).Mind.View.Quorate);
-        Assert.True(bench.Hear(new PulseSettled(bench.Now, true, "", bench.Mind.Head)).Mind.View.Quorate);
+        Assert.False(bench.Hear(new QuorumProbeSettled(before, true, "", bench.Mind.Head)).Mind.View.Quorate);
+        Assert.True(bench.Hear(new QuorumProbeSettled(bench.Now, true, "", bench.Mind.Head)).Mind.View.Quorate);
     }
 
     /// <summary>Generation 2 was lost as well: generation 1 was restored, and a member that has seen 2 keeps saying so.</summary>
     [Fact]
     public void A_generation_that_is_lost_itself_holds_nobody_up_for_long()
     {
-        var bench = MindBench.AtRest().Reads().Quorate().Hear(Says(B, Verdict.Alive, Later.Position), 0.1);
-        Assert.True(bench.Hear(new PulseSettled(bench.Now + Sec(0.1), true, "", bench.Mind.Head), 0.2).Mind.View.Quorate);
-        Assert.True(bench.Hear(Says(B, Verdict.Alive, Later.Position), 0.1).Hear(new MindTick()).Mind.View.Quorate);
+        var bench = EngineBench.AtRest().Reads().Quorate().Hear(Says(B, Verdict.Alive, Later.Position), 0.1);
+        Assert.True(bench.Hear(new QuorumProbeSettled(bench.Now + Sec(0.1), true, "", bench.Mind.Head), 0.2).Mind.View.Quorate);
+        Assert.True(bench.Hear(Says(B, Verdict.Alive, Later.Position), 0.1).Hear(new DecisionTick()).Mind.View.Quorate);
         Assert.False(bench.Hear(Says(B, Verdict.Alive, (Later with { Lineage = 3 }).Position), 0.1).Mind.View.Quorate);
     }
 
@@ -84,19 +84,19 @@ public sealed class BehindTests
     [InlineData(Verdict.Silent, true)]
     public void Any_heartbeat_shows_that_a_later_generation_has_begun(Verdict verdict, bool quorate)
     {
-        var bench = MindBench.AtRest().Reads().Quorate().Hear(Says(B, verdict, Later.Position), 0.1);
+        var bench = EngineBench.AtRest().Reads().Quorate().Hear(Says(B, verdict, Later.Position), 0.1);
         Assert.Equal(quorate, bench.Mind.View.Quorate);
         // What is further on in our own line is only to be read.
-        Assert.True(MindBench.AtRest().Reads().Quorate().Hear(Says(B, verdict, 99), 0.1).Mind.View.Quorate);
+        Assert.True(EngineBench.AtRest().Reads().Quorate().Hear(Says(B, verdict, 99), 0.1).Mind.View.Quorate);
     }
 
     [Fact]
     public void A_member_that_has_just_started_reads_the_current_generation()
     {
-        var bench = new MindBench(new JournalLine().Add(B, Configures()));
+        var bench = new EngineBench(new JournalLine().Add(B, Configures()));
         bench.Journal.Add(bench.Journal.Entry(W, new JournalRestored("operator")) with { Lineage = 2 });
         var sent = bench.Now;
-        bench.Hear(Says(B, Verdict.Alive, bench.Journal.Head.Position), 0.1).Hear(new PulseSettled(sent, true, "", bench.Journal.Head), 0.1);
+        bench.Hear(Says(B, Verdict.Alive, bench.Journal.Head.Position), 0.1).Hear(new QuorumProbeSettled(sent, true, "", bench.Journal.Head), 0.1);
         Assert.True(bench.Reads().Mind.View.Quorate);
     }
 
@@ -106,7 +106,7 @@ public sealed class BehindTests
     {
         var line = new JournalLine().Add(B, Configures());
         for (var i = 0; i < 5; i++) line.Add(B, new MaintenanceEnded("operator"));
-        var bench = new MindBench(line, listens: false).Hear(new MindTick());
+        var bench = new EngineBench(line, listens: false).Hear(new DecisionTick());
         bench.Hear(new TailRead(line.Head, [.. line.Raws.Take(3)]));
         Assert.Equal(3, Assert.Single(bench.Effects.OfType<ReadTail>()).After);
         // What brings nothing is a reading from the past: not again at once.
@@ -117,7 +117,7 @@ public sealed class BehindTests
     [Fact]
     public void Without_quorum_nothing_can_be_appended_and_those_refusals_remain()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         bench.Hear(Says(B, Verdict.Alive, bench.Mind.State.Index + 1), 30);
         Assert.Contains(bench.Refusals, r => r.StartsWith("not quorate", StringComparison.Ordinal));
     }
@@ -126,7 +126,7 @@ public sealed class BehindTests
     public void An_agent_that_has_just_started_listens_first()
     {
         var line = new JournalLine().Add(B, Configures());
-        var bench = new MindBench(line, listens: false).Quorate().Reads();
+        var bench = new EngineBench(line, listens: false).Quorate().Reads();
         Assert.Null(bench.Hear(new CommandReceived(1, Order)).Sent);
         // All are heard: nobody has seen more.
         bench.Hear(Says(A, Verdict.Alive, 1));
@@ -136,7 +136,7 @@ public sealed class BehindTests
     [Fact]
     public void A_starting_agent_listens_for_the_witness_too()
     {
-        var bench = new MindBench(new JournalLine().Add(A, Configures()), B, listens: false).Quorate().Reads().Hear(Says(A, Verdict.Alive, 1));
+        var bench = new EngineBench(new JournalLine().Add(A, Configures()), B, listens: false).Quorate().Reads().Hear(Says(A, Verdict.Alive, 1));
         Assert.Null(bench.Sent);
         Assert.NotNull(bench.Hear(Says(W, Verdict.Alive, 1)).Sent);
     }
@@ -144,30 +144,30 @@ public sealed class BehindTests
     [Fact]
     public void A_starting_agent_listens_for_three_heartbeats_and_no_longer()
     {
-        var bench = new MindBench(new JournalLine().Add(B, Configures()), listens: false).Quorate().Reads();
+        var bench = new EngineBench(new JournalLine().Add(B, Configures()), listens: false).Quorate().Reads();
         Assert.Null(bench.Hear(new CommandReceived(1, Order), 0.29).Sent);
-        Assert.NotNull(bench.Hear(new MindTick(), 0.01).Sent);
+        Assert.NotNull(bench.Hear(new DecisionTick(), 0.01).Sent);
     }
 
     /// <summary>`--seed 10062372`: three seconds without a leader after its start, and it decided on what it read before it could hear anybody.</summary>
     [Fact]
     public void A_starting_agent_listens_from_when_it_knows_its_peers()
     {
-        var bench = new MindBench(new JournalLine().Add(B, Configures()), listens: false);
-        for (var i = 0; i < 30; i++) bench.Hear(new MindTick(), 0.1);
+        var bench = new EngineBench(new JournalLine().Add(B, Configures()), listens: false);
+        for (var i = 0; i < 30; i++) bench.Hear(new DecisionTick(), 0.1);
         Assert.Null(bench.Quorate().Reads().Hear(new CommandReceived(1, Order), 0.29).Sent);
-        Assert.NotNull(bench.Hear(new MindTick(), 0.01).Sent);
+        Assert.NotNull(bench.Hear(new DecisionTick(), 0.01).Sent);
     }
 
     /// <summary>The graces of a host that was never heard begin then, too, so one that boots last is not fenced.</summary>
     [Fact]
     public void A_host_that_was_never_heard_has_its_grace_since_then_and_no_entry_restarts_it()
     {
-        var bench = new MindBench(new JournalLine().Add(B, Configures()), listens: false);
-        var known = bench.Hear(new MindTick(), 0.9).Quorate().Reads().Now;
+        var bench = new EngineBench(new JournalLine().Add(B, Configures()), listens: false);
+        var known = bench.Hear(new DecisionTick(), 0.9).Quorate().Reads().Now;
         Assert.Equal(known, bench.Mind.View.Started);
         bench.Journal.Add(B, new MaintenanceEnded("operator"));
-        Assert.Equal(known, bench.Hear(new MindTick(), 0.1).Reads().Mind.View.Started);
+        Assert.Equal(known, bench.Hear(new DecisionTick(), 0.1).Reads().Mind.View.Started);
     }
 
     /// <summary>
@@ -177,12 +177,12 @@ public sealed class BehindTests
     [Fact]
     public void A_lost_append_is_sent_again_where_the_head_stays_what_it_was()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         var sent = bench.Hear(new CommandReceived(1, Order)).Sent!;
         bench.Conflicts();
         Assert.Null(bench.Reads().Sent);
-        Assert.Null(bench.Hear(new MindTick(), 2.9).Reads().Sent);
-        var again = bench.Hear(new MindTick(), 0.1).Reads().Sent!;
+        Assert.Null(bench.Hear(new DecisionTick(), 2.9).Reads().Sent);
+        var again = bench.Hear(new DecisionTick(), 0.1).Reads().Sent!;
         Assert.Equal((sent.Expected, sent.Next), (again.Expected, again.Next));
         Assert.Empty(again.Stamps);
         Assert.True(Assert.Single(bench.Commits(again).Effects.OfType<AnswerCommand>()).Accepted);
@@ -192,8 +192,8 @@ public sealed class BehindTests
     public void A_heartbeat_carries_the_newest_journal_position_that_was_ever_seen()
     {
         var line = new JournalLine().Add(B, Configures());
-        Assert.Equal(1, new MindBench(line).Reads().Mind.Newest);
-        Assert.Equal(9, new MindBench(line, seen: new JournalHead(1, 9, "hash")).Reads().Mind.Newest);
+        Assert.Equal(1, new EngineBench(line).Reads().Mind.Newest);
+        Assert.Equal(9, new EngineBench(line, seen: new JournalHead(1, 9, "hash")).Reads().Mind.Newest);
     }
 
     [Fact]

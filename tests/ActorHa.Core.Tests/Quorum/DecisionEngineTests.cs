@@ -9,12 +9,12 @@ public sealed class DecisionEngineTests
     private static CommandReceived Wants(long ticket, bool running, VmName? vm = null) =>
         new(ticket, new WantVm(vm ?? Mail, running, "operator"));
 
-    private static AnswerCommand? Answer(MindBench bench) => bench.Effects.OfType<AnswerCommand>().SingleOrDefault();
+    private static AnswerCommand? Answer(EngineBench bench) => bench.Effects.OfType<AnswerCommand>().SingleOrDefault();
 
     [Fact]
     public void An_acknowledged_append_is_folded_and_its_own()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         Assert.Equal(2, bench.Mind.State.Index);
         Assert.Equal(bench.Journal.Head, bench.Mind.Head);
         Assert.Equal([2L], bench.Mind.View.OwnEntries);
@@ -25,7 +25,7 @@ public sealed class DecisionEngineTests
     [Fact]
     public void An_unknown_append_is_found_by_its_id_and_gives_no_permission()
     {
-        var bench = MindBench.AtRest().Hear(Wants(1, false));
+        var bench = EngineBench.AtRest().Hear(Wants(1, false));
         bench.Journal.Add(bench.Sent!.Bytes);
         bench.Unknown();
         Assert.Contains(bench.Effects, e => e is ReadTail { After: 2 });
@@ -40,7 +40,7 @@ public sealed class DecisionEngineTests
     public void A_permission_whose_answer_came_too_late_is_recognised_and_not_written_again()
     {
         var c = Case.TheSite();
-        var bench = MindBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
+        var bench = EngineBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
         bench.Hear(new CommandReceived(1, new PowerHost(A, On: false, Force: false, "operator")));
         var first = bench.Sent!;
         bench.Journal.Add(first.Bytes);
@@ -54,14 +54,14 @@ public sealed class DecisionEngineTests
         bench.Hear(new AppendSettled(AppendFate.Committed, ""));
         Assert.Contains(first.Next.Index, bench.Mind.View.OwnEntries);
         Assert.True(Answer(bench)!.Accepted);
-        Assert.True(bench.Effects.OfType<Obey>().Last().Orders.Fences.ContainsKey(A));
+        Assert.True(bench.Effects.OfType<OrdersChanged>().Last().Orders.Fences.ContainsKey(A));
     }
 
     [Fact]
     public void A_permission_that_nobody_ever_answers_for_keeps_nothing_else_waiting()
     {
         var c = Case.TheSite();
-        var bench = MindBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
+        var bench = EngineBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
         bench.Hear(new CommandReceived(1, new PowerHost(A, On: false, Force: false, "operator")));
         var first = bench.Sent!;
         bench.Journal.Add(first.Bytes);
@@ -73,12 +73,12 @@ public sealed class DecisionEngineTests
     [Fact]
     public void An_unknown_append_is_void_when_head_has_moved_on_and_its_command_is_decided_again()
     {
-        var bench = MindBench.AtRest().Hear(Wants(1, false));
-        var first = MindBench.Entry(bench.Sent!);
+        var bench = EngineBench.AtRest().Hear(Wants(1, false));
+        var first = EngineBench.Entry(bench.Sent!);
         bench.Journal.Add(B, Joins(B));
         bench.Unknown().Reads();
         Assert.Null(Answer(bench));
-        var again = MindBench.Entry(bench.Sent!);
+        var again = EngineBench.Entry(bench.Sent!);
         Assert.NotEqual(first.Id, again.Id);
         Assert.Equal(4, again.Index);
         Assert.True(Answer(bench.Commits())!.Accepted);
@@ -87,7 +87,7 @@ public sealed class DecisionEngineTests
     [Fact]
     public void An_unknown_append_is_sent_again_identically_while_head_has_not_moved()
     {
-        var bench = MindBench.AtRest().Hear(Wants(1, false));
+        var bench = EngineBench.AtRest().Hear(Wants(1, false));
         var first = bench.Sent!;
         bench.Unknown().Reads();
         Assert.Equal(first.Bytes.ToArray(), bench.Sent!.Bytes.ToArray());
@@ -100,13 +100,13 @@ public sealed class DecisionEngineTests
     [Fact]
     public void An_entry_that_a_full_store_refuses_is_resent_no_more_often_than_a_quorum_probe()
     {
-        var bench = MindBench.AtRest().Hear(Wants(1, false));
+        var bench = EngineBench.AtRest().Hear(Wants(1, false));
         var first = bench.Sent!;
         bench.Hear(new AppendSettled(AppendFate.Unknown, "etcd is out of space") { Full = true }).Reads();
         Assert.Null(bench.Sent);
-        bench.Hear(new MindTick(), 1.9).Reads();
+        bench.Hear(new DecisionTick(), 1.9).Reads();
         Assert.Null(bench.Sent);
-        bench.Hear(new MindTick(), 0.2).Reads();
+        bench.Hear(new DecisionTick(), 0.2).Reads();
         Assert.Equal(first.Bytes.ToArray(), bench.Sent!.Bytes.ToArray());
         // There is room again.
         bench.Hear(new AppendSettled(AppendFate.Unknown, "etcd is out of space") { Full = true }).Quorate().Reads();
@@ -116,9 +116,9 @@ public sealed class DecisionEngineTests
     [Fact]
     public void Nothing_else_is_decided_before_an_unknown_outcome_is_settled()
     {
-        var bench = MindBench.AtRest().Hear(Wants(1, false)).Unknown();
+        var bench = EngineBench.AtRest().Hear(Wants(1, false)).Unknown();
         Assert.Null(bench.Hear(Wants(2, false, Lists)).Sent);
-        Assert.Null(bench.Hear(new MindTick(), 0.1).Sent);
+        Assert.Null(bench.Hear(new DecisionTick(), 0.1).Sent);
         bench.Hear(new TailFailed("no answer"));
         Assert.Null(bench.Sent);
         Assert.Contains(bench.Effects, e => e is ReadTail);
@@ -127,16 +127,16 @@ public sealed class DecisionEngineTests
     [Fact]
     public void One_append_at_a_time()
     {
-        var bench = MindBench.AtRest().Hear(Wants(1, false));
+        var bench = EngineBench.AtRest().Hear(Wants(1, false));
         Assert.Null(bench.Hear(Wants(2, false, Lists)).Sent);
-        Assert.Null(bench.Hear(new MindTick(), 0.1).Sent);
+        Assert.Null(bench.Hear(new DecisionTick(), 0.1).Sent);
         Assert.True(Answer(bench.Hear(new TailFailed("no answer")).Reads()) is null);
     }
 
     [Fact]
     public void A_command_that_lost_the_race_is_decided_on_what_the_winner_left()
     {
-        var bench = MindBench.AtRest().Hear(Wants(1, false));
+        var bench = EngineBench.AtRest().Hear(Wants(1, false));
         bench.Journal.Add(B, new VmWanted(Mail, false, "another"));
         bench.Conflicts();
         Assert.Null(Answer(bench));
@@ -148,7 +148,7 @@ public sealed class DecisionEngineTests
     [Fact]
     public void Commands_that_wait_are_bounded()
     {
-        var bench = MindBench.AtRest().Hear(Wants(0, false));
+        var bench = EngineBench.AtRest().Hear(Wants(0, false));
         for (var i = 1; i <= 64; i++) Assert.Null(Answer(bench.Hear(Wants(i, false))));
         Assert.Contains("too many commands", Answer(bench.Hear(Wants(65, false)))!.Because, StringComparison.Ordinal);
         Assert.False(Answer(bench)!.Accepted);
@@ -157,7 +157,7 @@ public sealed class DecisionEngineTests
     [Fact]
     public void Entries_per_second_are_limited_and_an_excess_is_an_alarm()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         var sent = 0;
         for (var i = 0; i < 100; i++)
         {
@@ -168,14 +168,14 @@ public sealed class DecisionEngineTests
         }
         Assert.Equal(39, sent);
         Assert.Contains(bench.Mind.Refusals, r => r.Alarm && r.Because.Contains("40 entries in a second", StringComparison.Ordinal));
-        Assert.NotNull(bench.Hear(new MindTick(), 1.5).Sent);
+        Assert.NotNull(bench.Hear(new DecisionTick(), 1.5).Sent);
     }
 
     /// <summary>etcd would refuse it from any member, and the decision loop would resend it for ever.</summary>
     [Fact]
     public void An_entry_that_the_journal_cannot_take_is_refused_and_blocks_nothing_else()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         ApplyConfig Apply(int size) => new(new string('x', size), "sha", bench.Mind.State.Config, null, "operator");
         Assert.Null(bench.Hear(new CommandReceived(1, Apply(1 << 20))).Sent);
         Assert.Matches(@"^this makes an entry of \d+ bytes: the journal's limit is 1048576$", Answer(bench)!.Because);
@@ -187,11 +187,11 @@ public sealed class DecisionEngineTests
     [Fact]
     public void Not_quorate_after_quorum_timeout_counted_from_when_the_write_was_sent()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         var sent = bench.Now;
-        bench.Hear(new MindTick(), 5).Hear(new PulseSettled(sent, true, ""));
+        bench.Hear(new DecisionTick(), 5).Hear(new QuorumProbeSettled(sent, true, ""));
         Assert.True(bench.Mind.View.Quorate);
-        bench.Hear(new MindTick(), 1.1);
+        bench.Hear(new DecisionTick(), 1.1);
         Assert.False(bench.Mind.View.Quorate);
         Assert.Contains(bench.Refusals, r => r.StartsWith("not quorate", StringComparison.Ordinal));
         Assert.False(Answer(bench.Hear(Wants(1, false)))!.Accepted);
@@ -202,11 +202,11 @@ public sealed class DecisionEngineTests
     [Fact]
     public void A_write_beyond_the_entries_read_so_far_gives_quorum_when_it_is_read()
     {
-        var bench = MindBench.AtRest().Reads().Quorate().Passes(7);
+        var bench = EngineBench.AtRest().Reads().Quorate().Passes(7);
         Assert.False(bench.Mind.View.Quorate);
         bench.Reads().Reads().Journal.Add(W, new AgentStarted(W, RunOf(W, 2), "1"));
         var sent = bench.Now;
-        bench.Hear(new PulseSettled(sent, true, "", bench.Journal.Head), 0.1);
+        bench.Hear(new QuorumProbeSettled(sent, true, "", bench.Journal.Head), 0.1);
         Assert.Contains(bench.Effects, e => e is ReadTail);
         Assert.Equal((false, null), (bench.Mind.View.Quorate, bench.Mind.View.NotQuorateSince));
         Assert.Contains(bench.Refusals, r => r.Contains("a majority accepts its writes, but its reads of the journal are stale", StringComparison.Ordinal));
@@ -214,28 +214,28 @@ public sealed class DecisionEngineTests
         Assert.True(bench.Passes(5.8).Mind.View.Quorate);
         Assert.False(bench.Passes(0.2).Mind.View.Quorate);
         // A new line is further on, whatever its index; what is behind us keeps nobody waiting.
-        Assert.False(bench.Hear(new PulseSettled(bench.Now, true, "", new JournalHead(2, 1, ""))).Mind.View.Quorate);
-        Assert.True(bench.Hear(new PulseSettled(bench.Now, true, "", bench.Mind.Head with { Index = 1 })).Mind.View.Quorate);
+        Assert.False(bench.Hear(new QuorumProbeSettled(bench.Now, true, "", new JournalHead(2, 1, ""))).Mind.View.Quorate);
+        Assert.True(bench.Hear(new QuorumProbeSettled(bench.Now, true, "", bench.Mind.Head with { Index = 1 })).Mind.View.Quorate);
     }
 
     [Fact]
     public void An_append_makes_quorate_from_when_it_was_sent()
     {
-        var bench = MindBench.AtRest().Hear(new MindTick(), 3).Hear(Wants(1, false));
+        var bench = EngineBench.AtRest().Hear(new DecisionTick(), 3).Hear(Wants(1, false));
         var append = bench.Sent;
-        bench.Hear(new MindTick(), 5.5).Commits(append);
+        bench.Hear(new DecisionTick(), 5.5).Commits(append);
         Assert.True(bench.Mind.View.Quorate);
-        Assert.False(bench.Hear(new MindTick(), 0.6).Mind.View.Quorate);
+        Assert.False(bench.Hear(new DecisionTick(), 0.6).Mind.View.Quorate);
     }
 
     /// <summary>The quorum probe was sent after the append, and its answer, which includes that entry, comes first.</summary>
     [Fact]
     public void An_answer_to_an_earlier_append_reverts_nothing()
     {
-        var bench = MindBench.AtRest().Reads().Quorate().Hear(Wants(1, false));
+        var bench = EngineBench.AtRest().Reads().Quorate().Hear(Wants(1, false));
         var append = bench.Sent!;
         bench.Journal.Add(append.Bytes);
-        bench.Hear(new PulseSettled(bench.Now + Sec(0.8), true, "", bench.Journal.Head), 0.9).Hear(new AppendSettled(AppendFate.Committed, ""));
+        bench.Hear(new QuorumProbeSettled(bench.Now + Sec(0.8), true, "", bench.Journal.Head), 0.9).Hear(new AppendSettled(AppendFate.Committed, ""));
         Assert.Equal((true, null), (bench.Passes(5.8).Mind.View.Quorate, bench.Mind.View.NotQuorateSince));
         bench.Passes(0.2);
         Assert.Equal((false, bench.Now), (bench.Mind.View.Quorate, bench.Mind.View.NotQuorateSince));
@@ -243,29 +243,29 @@ public sealed class DecisionEngineTests
 
     [Fact]
     public void A_refused_quorum_probe_makes_nobody_quorate() => Assert.False(
-        new MindBench(new JournalLine().Add(B, Configures())).Reads().Hear(new PulseSettled(At(100), false, "")).Mind.View.Quorate);
+        new EngineBench(new JournalLine().Add(B, Configures())).Reads().Hear(new QuorumProbeSettled(At(100), false, "")).Mind.View.Quorate);
 
     [Fact]
     public void The_tail_is_read_again_every_few_seconds_though_the_watch_is_silent()
     {
-        var bench = MindBench.AtRest().Reads();
-        Assert.Contains(bench.Hear(new MindTick(), 3.1).Effects, e => e is ReadTail);
+        var bench = EngineBench.AtRest().Reads();
+        Assert.Contains(bench.Hear(new DecisionTick(), 3.1).Effects, e => e is ReadTail);
     }
 
     // Read-only: what is read is not what it should be.
 
-    private static void IsReadOnly(MindBench bench, string because)
+    private static void IsReadOnly(EngineBench bench, string because)
     {
         Assert.Contains(because, bench.Mind.ReadOnly, StringComparison.Ordinal);
         Assert.Null(bench.Sent);
         Assert.Contains("read-only", Answer(bench.Hear(Wants(9, false)))!.Because, StringComparison.Ordinal);
-        Assert.Null(bench.Hear(new MindTick(), 1).Sent);
+        Assert.Null(bench.Hear(new DecisionTick(), 1).Sent);
         Assert.Contains(bench.Mind.Refusals, r => r.Alarm && r.Because.StartsWith("read-only", StringComparison.Ordinal));
     }
 
-    private static MindBench ReadsInstead(Func<JournalEntry, JournalEntry> change)
+    private static EngineBench ReadsInstead(Func<JournalEntry, JournalEntry> change)
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         var bytes = JournalCodec.Encode(change(bench.Journal.Entry(B, Joins(B))));
         return bench.Hear(new TailRead(new JournalHead(1, 3, JournalCodec.Hash(bytes)), [new RawEntry(3, bytes)]));
     }
@@ -273,7 +273,7 @@ public sealed class DecisionEngineTests
     [Fact]
     public void An_event_of_an_unknown_type_makes_a_member_read_only()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         var text = Encoding.UTF8.GetString(JournalCodec.Encode(bench.Journal.Entry(B, Joins(B)))).Replace("HostJoined", "HostSurprised", StringComparison.Ordinal);
         IsReadOnly(bench.Hear(new TailRead(new JournalHead(1, 3, "x"), [new RawEntry(3, Encoding.UTF8.GetBytes(text))])), "cannot read");
     }
@@ -281,7 +281,7 @@ public sealed class DecisionEngineTests
     [Fact]
     public void A_field_that_is_not_known_makes_a_member_read_only()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         var text = Encoding.UTF8.GetString(JournalCodec.Encode(bench.Journal.Entry(B, Joins(B)))).Replace("\"canSleep\"", "\"dreams\":1,\"canSleep\"", StringComparison.Ordinal);
         IsReadOnly(bench.Hear(new TailRead(new JournalHead(1, 3, "x"), [new RawEntry(3, Encoding.UTF8.GetBytes(text))])), "cannot read");
     }
@@ -289,7 +289,7 @@ public sealed class DecisionEngineTests
     [Fact]
     public void A_gap_makes_a_member_read_only()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         bench.Journal.Add(B, Joins(B)).Add(B, Admits(B));
         bench.Hear(new TailRead(bench.Journal.Head, [bench.Journal.Raws[3]]));
         IsReadOnly(bench.Hear(new CheckpointRead(null, default)), "entry 3 is missing, and no valid checkpoint");
@@ -308,7 +308,7 @@ public sealed class DecisionEngineTests
     {
         Assert.Equal(2, ReadsInstead(e => e with { Previous = new string('0', 64) }).Mind.State.Index);
         Assert.Equal(2, ReadsInstead(e => e with { StateAfter = new string('0', 64) }).Mind.State.Index);
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         var events = new Event[] { Joins(B) };
         var bytes = JournalCodec.Encode(bench.Journal.Entry(B, events) with { Index = 4, StateAfter = JournalCodec.Hash(bench.Journal.State.Evolve(events, 4)) });
         Assert.Equal(2, bench.Hear(new TailRead(new JournalHead(1, 4, JournalCodec.Hash(bytes)), [new RawEntry(4, bytes)])).Mind.State.Index);
@@ -317,7 +317,7 @@ public sealed class DecisionEngineTests
     [Fact]
     public void A_read_only_member_applies_no_more_entries()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         bench.Hear(new TailRead(bench.Journal.Head with { Hash = new string('0', 64) }, []));
         bench.Journal.Add(B, Joins(B));
         Assert.Equal(2, bench.Reads().Mind.State.Index);
@@ -326,7 +326,7 @@ public sealed class DecisionEngineTests
     [Fact]
     public void An_entry_that_breaks_an_invariant_makes_a_member_read_only()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         bench.Journal.Add(B, new VmAssigned(Mail, B, I(1), E(1)));
         IsReadOnly(bench.Reads(), "breaks an invariant: I2");
     }
@@ -335,7 +335,7 @@ public sealed class DecisionEngineTests
     public void A_journal_that_ends_before_what_was_seen_makes_a_member_read_only()
     {
         var line = new JournalLine().Add(B, Configures());
-        IsReadOnly(new MindBench(line, seen: new JournalHead(1, 2, "abc")).Quorate().Reads(), "this member has seen entry 2, the journal ends at 1");
+        IsReadOnly(new EngineBench(line, seen: new JournalHead(1, 2, "abc")).Quorate().Reads(), "this member has seen entry 2, the journal ends at 1");
     }
 
     [Fact]
@@ -343,7 +343,7 @@ public sealed class DecisionEngineTests
     {
         var line = new JournalLine().Add(B, Configures());
         var longer = new JournalLine().Add(B, Configures()).Add(B, Joins(B));
-        var bench = new MindBench(line, seen: longer.Head).Quorate().Reads();
+        var bench = new EngineBench(line, seen: longer.Head).Quorate().Reads();
         IsReadOnly(bench, "this member has seen entry 2, the journal ends at 1");
         bench.Journal.Add(longer.Raws[1].Bytes);
         bench.Reads();
@@ -354,7 +354,7 @@ public sealed class DecisionEngineTests
     [Fact]
     public void A_conflict_with_its_own_entry_is_an_acceptance()
     {
-        var bench = MindBench.AtRest().Hear(Wants(1, false));
+        var bench = EngineBench.AtRest().Hear(Wants(1, false));
         bench.Journal.Add(bench.Sent!.Bytes);
         bench.Conflicts();
         Assert.Null(Answer(bench));
@@ -367,10 +367,10 @@ public sealed class DecisionEngineTests
     [Fact]
     public void The_loser_of_a_race_decides_only_on_the_winners_entry()
     {
-        var bench = MindBench.AtRest().Hear(Wants(1, false)).Conflicts();
+        var bench = EngineBench.AtRest().Hear(Wants(1, false)).Conflicts();
         Assert.Contains(bench.Effects, e => e is ReadTail);
         Assert.Null(bench.Sent);
-        Assert.Null(bench.Hear(new MindTick()).Sent);
+        Assert.Null(bench.Hear(new DecisionTick()).Sent);
         bench.Journal.Add(B, Joins(B));
         Assert.NotNull(bench.Reads().Sent);
     }
@@ -379,7 +379,7 @@ public sealed class DecisionEngineTests
     public void A_journal_with_another_entry_than_the_one_seen_makes_a_member_read_only()
     {
         var line = new JournalLine().Add(B, Configures()).Add(B, Joins(B));
-        IsReadOnly(new MindBench(line, seen: new JournalHead(1, 1, "abc")).Quorate().Reads(), "entry 1 differs from the one this member has seen");
+        IsReadOnly(new EngineBench(line, seen: new JournalHead(1, 1, "abc")).Quorate().Reads(), "entry 1 differs from the one this member has seen");
     }
 
     [Fact]
@@ -388,20 +388,20 @@ public sealed class DecisionEngineTests
         var line = new JournalLine().Add(B, Configures());
         var seen = line.Head;
         line.Add(B, Joins(B));
-        Assert.NotNull(new MindBench(line, seen: seen).Quorate().Reads().Sent);
+        Assert.NotNull(new EngineBench(line, seen: seen).Quorate().Reads().Sent);
     }
 
     [Fact]
     public void Another_journal_of_equal_length_that_is_restored_under_a_running_agent_makes_it_read_only()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         IsReadOnly(bench.Hear(new TailRead(bench.Journal.Head with { Hash = new string('0', 64) }, [])), "head at entry 2 differs");
     }
 
     [Fact]
     public void A_stale_read_is_harmless()
     {
-        var bench = MindBench.AtRest();
+        var bench = EngineBench.AtRest();
         bench.Hear(new TailRead(new JournalHead(1, 1, "older"), [bench.Journal.Raws[0]]));
         Assert.Null(bench.Mind.ReadOnly);
         Assert.Equal(2, bench.Mind.State.Index);
@@ -411,7 +411,7 @@ public sealed class DecisionEngineTests
     public void A_read_that_is_older_than_what_was_seen_is_harmless_once_that_is_taken_in()
     {
         var line = new JournalLine().Add(B, Configures()).Add(B, Joins(B));
-        var bench = new MindBench(line, seen: line.Head).Quorate().Reads();
+        var bench = new EngineBench(line, seen: line.Head).Quorate().Reads();
         bench.Hear(new TailRead(new JournalHead(1, 1, "older"), [line.Raws[0]]));
         Assert.Null(bench.Mind.ReadOnly);
     }
@@ -420,14 +420,14 @@ public sealed class DecisionEngineTests
     public void A_tail_that_came_in_part_does_not_end_before_what_was_seen()
     {
         var line = new JournalLine().Add(B, Configures()).Add(B, Joins(B));
-        var bench = new MindBench(line, seen: line.Head).Quorate().Hear(new TailRead(line.Head, [line.Raws[0]]));
+        var bench = new EngineBench(line, seen: line.Head).Quorate().Hear(new TailRead(line.Head, [line.Raws[0]]));
         Assert.Null(bench.Mind.ReadOnly);
     }
 
     [Fact]
     public void An_empty_journal_is_a_beginning()
     {
-        var bench = new MindBench(new JournalLine()).Quorate().Hear(new TailRead(null, []));
+        var bench = new EngineBench(new JournalLine()).Quorate().Hear(new TailRead(null, []));
         Assert.Null(bench.Mind.ReadOnly);
         Assert.NotNull(bench.Hear(new CommandReceived(1, new ApplyConfig("text", "sha", World.Site.Config(), 0, "operator"))).Sent);
     }
@@ -436,7 +436,7 @@ public sealed class DecisionEngineTests
     public void Nothing_is_decided_before_the_whole_journal_is_read()
     {
         var line = new JournalLine().Add(B, Configures()).Add(B, Joins(B));
-        var bench = new MindBench(line).Quorate();
+        var bench = new EngineBench(line).Quorate();
         Assert.Null(bench.Sent);
         Assert.Null(bench.Hear(new TailRead(line.Head, [line.Raws[0]])).Sent);
         Assert.NotNull(bench.Reads().Sent);
@@ -446,12 +446,12 @@ public sealed class DecisionEngineTests
     public void The_timestamps_of_a_power_off_entry_are_taken_with_its_append()
     {
         var c = Case.TheSite();
-        var bench = MindBench.Loaded();
+        var bench = EngineBench.Loaded();
         Assert.Empty(bench.Sent!.Stamps);
-        bench = MindBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
+        bench = EngineBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
         bench.Hear(new CommandReceived(1, new PowerHost(A, On: false, Force: false, "operator")));
         Assert.Equal(A, Assert.Single(bench.Sent!.Stamps));
         bench.Commits();
-        Assert.True(bench.Effects.OfType<Obey>().Last().Orders.Fences.ContainsKey(A));
+        Assert.True(bench.Effects.OfType<OrdersChanged>().Last().Orders.Fences.ContainsKey(A));
     }
 }

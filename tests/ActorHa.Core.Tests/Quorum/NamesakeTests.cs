@@ -8,9 +8,9 @@ public sealed class NamesakeTests
 {
     private static readonly string[] Elsewhere = ["02:00:00:00:09:01"];
 
-    private static MindBench Twinned(MemberName self, params Event[] by)
+    private static EngineBench Twinned(MemberName self, params Event[] by)
     {
-        var bench = MindBench.Loaded(self, Joins(B), Admits(B)).Commits();
+        var bench = EngineBench.Loaded(self, Joins(B), Admits(B)).Commits();
         bench.Journal.Add(self, by);
         return bench.Reads();
     }
@@ -25,14 +25,14 @@ public sealed class NamesakeTests
             r => r.Alarm && r.Because.Contains("another machine is called witness", StringComparison.Ordinal));
         bench.Passes(20);
         Assert.DoesNotContain(bench.Effects, e => e is SendAppend);
-        Assert.DoesNotContain(bench.Effects, e => e is Obey { Orders.KillAll: true });
+        Assert.DoesNotContain(bench.Effects, e => e is OrdersChanged { Orders.KillAll: true });
     }
 
     /// <summary>After an ordinary restart the older run is dead; its entries are read by the one that follows it.</summary>
     [Fact]
     public void Runs_of_before_are_no_other_machine()
     {
-        var bench = MindBench.Loaded(W, new AgentStarted(W, RunOf(W, 7), "1"), new AgentStarted(W, RunOf(W, 8), "1")).Commits();
+        var bench = EngineBench.Loaded(W, new AgentStarted(W, RunOf(W, 7), "1"), new AgentStarted(W, RunOf(W, 8), "1")).Commits();
         Assert.Equal((null, RunOf(W)), (bench.Mind.ReadOnly, bench.Mind.State.Agents[W]));
         bench.Journal.Add(B, new AgentStarted(B, RunOf(B, 2), "1"));
         Assert.Null(bench.Reads().Mind.ReadOnly);
@@ -42,9 +42,9 @@ public sealed class NamesakeTests
     public void A_host_that_is_replaced_while_it_runs_kills_its_vms_at_once()
     {
         var other = new HostJoined(A, I(2), BootOf(A, 2), [.. Elsewhere], "");
-        Assert.Contains(Twinned(A, other, new AgentStarted(A, RunOf(A, 2), "1")).Effects, e => e is Obey { Orders.KillAll: true });
+        Assert.Contains(Twinned(A, other, new AgentStarted(A, RunOf(A, 2), "1")).Effects, e => e is OrdersChanged { Orders.KillAll: true });
         // On the same boot the other agent has the same VMs in its care.
-        Assert.DoesNotContain(Twinned(A, new AgentStarted(A, RunOf(A, 2), "1")).Effects, e => e is Obey { Orders.KillAll: true });
+        Assert.DoesNotContain(Twinned(A, new AgentStarted(A, RunOf(A, 2), "1")).Effects, e => e is OrdersChanged { Orders.KillAll: true });
     }
 
     /// <summary>A new boot proves that the one before is over only where both are of one machine.</summary>
@@ -68,11 +68,11 @@ public sealed class NamesakeTests
     [Fact]
     public void All_members_are_alerted_while_the_other_machine_sends_quorum_probes()
     {
-        var bench = MindBench.AtRest();
-        MindBench Pulses(string sign, double after)
+        var bench = EngineBench.AtRest();
+        EngineBench Pulses(string sign, double after)
         {
             var pulses = new Dictionary<MemberName, string> { [A] = $"{bench.Now}", [Namesakes.Of(A)] = sign };
-            return bench.Hear(new PulseSettled(bench.Now, true, "") { Pulses = pulses }, after);
+            return bench.Hear(new QuorumProbeSettled(bench.Now, true, "") { Pulses = pulses }, after);
         }
         bool Told() => bench.Refusals.Any(r => r.StartsWith("another machine is called applejack", StringComparison.Ordinal));
         // What one left that is gone says nothing.
@@ -90,9 +90,9 @@ public sealed class NamesakeTests
     [Fact]
     public void A_replaced_machine_sends_quorum_probes_under_a_name_that_no_member_can_have()
     {
-        static MemberName? As(MindBench bench) =>
-            bench.Passes(5).Effects.OfType<SendPulse>().Select(p => (MemberName?)p.As).FirstOrDefault();
-        Assert.Equal(W, As(MindBench.Loaded().Commits().Quorate()));
+        static MemberName? As(EngineBench bench) =>
+            bench.Passes(5).Effects.OfType<SendQuorumProbe>().Select(p => (MemberName?)p.As).FirstOrDefault();
+        Assert.Equal(W, As(EngineBench.Loaded().Commits().Quorate()));
         Assert.Equal("witness+", As(Twinned(W, new AgentStarted(W, RunOf(W, 2), "1")).Quorate())!.Value.Value);
         Assert.Equal((W, null), (Namesakes.MemberOf(Namesakes.Of(W)), Namesakes.MemberOf(W)));
     }

@@ -116,9 +116,9 @@ public sealed class StorageFactTests
     public void A_copy_that_has_stayed_primary_is_demoted_only_where_the_vm_cannot_be()
     {
         var (c, facts) = (Case.TheSite(), new DiskFacts { Replicas = [new("r0") { IsPrimary = true }] });
-        Assert.True(Replicas.IsLeftPrimary(c.State, B, Mail, facts));
-        Assert.False(Replicas.IsLeftPrimary(c.State, A, Mail, facts));
-        Assert.False(Replicas.IsLeftPrimary(c.And(new MaintenanceBegan("ann", null)).State, B, Mail, facts));
+        Assert.True(DrbdCopies.IsLeftPrimary(c.State, B, Mail, facts));
+        Assert.False(DrbdCopies.IsLeftPrimary(c.State, A, Mail, facts));
+        Assert.False(DrbdCopies.IsLeftPrimary(c.And(new MaintenanceBegan("ann", null)).State, B, Mail, facts));
     }
 
     [Fact]

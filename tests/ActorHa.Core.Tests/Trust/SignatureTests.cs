@@ -54,12 +54,12 @@ public sealed class SignatureTests
         _line.Add(W, Configures());
         if (names.StartsWith("its own", StringComparison.Ordinal)) Add(Forger, Begins(Forger));
         if (names.Contains("the hosts'", StringComparison.Ordinal)) Add(Forger, Begins(Hosts));
-        foreach (var snapshot in new[] { null, new StateCopied(_line.Head, _line.State) })
+        foreach (var snapshot in new[] { null, new SnapshotOffered(_line.Head, _line.State) })
         {
             var (engine, effects) = Read(snapshot);
             Assert.Contains("no host has signed this journal", engine.ReadOnly);
             Assert.Equal((0, false), (engine.State.ConfigNumber, engine.HasRead));
-            Assert.DoesNotContain(effects, effect => effect is StateChanged or Obey or SendAppend);
+            Assert.DoesNotContain(effects, effect => effect is StateChanged or OrdersChanged or SendAppend);
         }
     }
 
@@ -69,7 +69,7 @@ public sealed class SignatureTests
         Add(Hosts, Configures(), Begins(Hosts));
         Add(Hosts, Joins(A));
         var (engine, effects) = Read(new(_line.Head, _line.State));
-        Assert.Equal((true, 1), (effects.OfType<CopyJudged>().Single().Believed, engine.State.ConfigNumber));
+        Assert.Equal((true, 1), (effects.OfType<SnapshotJudged>().Single().Believed, engine.State.ConfigNumber));
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class SignatureTests
     {
         Add(new("former"), Configures(), new SigningBegan("former"));
         var (engine, _) = Read();
-        engine.Receive(new PulseSettled(At(0), true, ""), At(0), default);
+        engine.Receive(new QuorumProbeSettled(At(0), true, ""), At(0), default);
         var effects = engine.Receive(new CommandReceived(1, new AcceptJournal(_line.State.Config.Name, "ann")), At(0), default);
         _line.Add(effects.OfType<SendAppend>().Single().Bytes);
         engine.Receive(new AppendSettled(AppendFate.Committed, ""), At(0), default);
@@ -114,11 +114,11 @@ public sealed class SignatureTests
 
     private void Add(TestKeys keys, params Event[] events) => _line.Add(Signatures.Sign(_line.State, _line.Entry(A, events), keys).Bytes);
 
-    private (DecisionEngine Engine, List<QuorumEffect> Effects) Read(StateCopied? snapshot = null)
+    private (DecisionEngine Engine, List<QuorumEffect> Effects) Read(SnapshotOffered? snapshot = null)
     {
         var engine = new DecisionEngine(new View { Self = B, Run = RunOf(B), Keys = Hosts }, null);
         List<QuorumEffect> all = [];
-        for (QuorumMessage? next = snapshot is null ? new MindTick() : snapshot; next is not null;)
+        for (QuorumMessage? next = snapshot is null ? new DecisionTick() : snapshot; next is not null;)
         {
             var effects = engine.Receive(next, At(0), default);
             all.AddRange(effects);

@@ -272,7 +272,7 @@ public sealed class AdoptionTests
     [Fact]
     public void Two_descriptions_of_one_vm_do_not_end_the_agent()
     {
-        var bench = MindBench.AtRest().Hear(new VmsDescribed([new(Mail, 1, A, ""), new(Mail, 0, null, "the other")]));
+        var bench = EngineBench.AtRest().Hear(new VmsDescribed([new(Mail, 1, A, ""), new(Mail, 0, null, "the other")]));
         Assert.Single(bench.Mind.View.Described);
     }
 

@@ -11,7 +11,7 @@ public sealed class VmLifecycleSearchTests
 
     private IReadOnlyList<VmEffect> Hear(VmMessage message, LiveDisks? disks = null) => _watch.Receive(message, _now += Sec(1), disks);
 
-    private IReadOnlyList<VmEffect> Looks(int? pid = null) => Hear(new VmLooked(pid, pid is null ? null : E(1), _now + Sec(0.5)));
+    private IReadOnlyList<VmEffect> Looks(int? pid = null) => Hear(new VmScanned(pid, pid is null ? null : E(1), _now + Sec(0.5)));
 
     private IReadOnlyList<VmEffect> Orders(VmMode mode, long index) => Hear(new VmOrdered(new(mode, E(1), index, "@base", Sec(30))));
 
@@ -19,11 +19,11 @@ public sealed class VmLifecycleSearchTests
     public void A_search_is_requested_at_once_and_only_one_that_began_later_answers_it()
     {
         var before = _now + Sec(0.5);
-        Assert.Contains(new LookForVm(), Hear(new VmOrdered(VmOrder.Watch(E(1)) with { Search = 20 })));
-        Assert.DoesNotContain(new LookForVm(), Hear(new VmTick()));
-        Assert.Contains(new LookForVm(), Hear(new VmLooked(null, null, before)));
+        Assert.Contains(new ScanForVm(), Hear(new VmOrdered(VmOrder.Watch(E(1)) with { Search = 20 })));
+        Assert.DoesNotContain(new ScanForVm(), Hear(new VmTick()));
+        Assert.Contains(new ScanForVm(), Hear(new VmScanned(null, null, before)));
         Assert.Equal(0, _watch.Seen.SearchedSince);
-        Assert.DoesNotContain(new LookForVm(), Looks());
+        Assert.DoesNotContain(new ScanForVm(), Looks());
         Assert.Equal(20, _watch.Seen.SearchedSince);
     }
 
@@ -42,7 +42,7 @@ public sealed class VmLifecycleSearchTests
     public void An_end_that_nobody_saw_may_be_a_migration_also_after_a_stop_and_until_the_next_start()
     {
         Looks(7);
-        Hear(new VmNotSeen("the hypervisor does not answer"));
+        Hear(new VmScanFailed("the hypervisor does not answer"));
         Looks();
         Orders(VmMode.Stop, 10);
         Hear(new VmStopped(true, "it does not run"));
@@ -68,7 +68,7 @@ public sealed class VmLifecycleSearchTests
     public void An_end_is_reported_together_with_the_last_disks_which_the_next_start_forgets()
     {
         Looks(7);
-        var said = Assert.IsType<SayVm>(Assert.Single(Hear(new VmEnded(7, true, "ended"), Overlay))).Seen;
+        var said = Assert.IsType<ReportVm>(Assert.Single(Hear(new VmEnded(7, true, "ended"), Overlay))).Seen;
         Assert.Equal((VmCondition.GuestShutdown, Overlay, E(1)), (said.Condition, said.Disks, said.DisksEpoch));
         Orders(VmMode.Start, 10);
         Hear(new VmStarted(E(1), true, 8, "started"), Overlay);
@@ -81,7 +81,7 @@ public sealed class VmLifecycleSearchTests
         Looks();
         Orders(VmMode.Start, 10);
         Hear(new VmStarted(E(1), false, 0, "no quorum") { IsBlocked = true });
-        Hear(new VmNotSeen("the hypervisor does not answer"));
+        Hear(new VmScanFailed("the hypervisor does not answer"));
         Looks();
         Assert.Equal((VmCondition.StartFailed, 1), (_watch.Seen.Condition, _watch.Seen.Blocked));
     }

@@ -20,7 +20,7 @@ public sealed class VmLifecycleTests
     private VmLifecycleTests Looks(int? pid = null, long? epoch = null, double askedAgo = 0)
     {
         _now += Sec(0.001);
-        return Hear(new VmLooked(pid, epoch is { } e ? E(e) : null, _now - Sec(askedAgo)));
+        return Hear(new VmScanned(pid, epoch is { } e ? E(e) : null, _now - Sec(askedAgo)));
     }
 
     private VmLifecycleTests Orders(VmMode mode, long index, long epoch = 1) => Hear(new VmOrdered(new VmOrder(mode, E(epoch), index, "[]", Sec(30))));
@@ -58,10 +58,10 @@ public sealed class VmLifecycleTests
         Brings(5).Looks();
         Assert.Equal((VmCondition.Absent, 5L), (Condition, _watch.Seen.LookedSince));
         Brings(9).Looks(askedAgo: 0.5);
-        Assert.DoesNotContain(_effects, e => e is SayVm);
+        Assert.DoesNotContain(_effects, e => e is ReportVm);
         Assert.Equal(5, _watch.Seen.LookedSince);
         Looks();
-        Assert.Contains(new SayVm(_watch.Seen), _effects);
+        Assert.Contains(new ReportVm(_watch.Seen), _effects);
         Assert.Equal((VmCondition.Absent, 9L), (Condition, _watch.Seen.LookedSince));
     }
 
@@ -69,7 +69,7 @@ public sealed class VmLifecycleTests
     public void The_first_search_does_not_report_a_process_that_came_while_it_ran()
     {
         foreach (var added in new[] { 5, 9 }) Hear(new VmOrdered(VmOrder.Watch(E(1)) with { Added = added }), 1);
-        Hear(new VmLooked(null, null, At(100)));
+        Hear(new VmScanned(null, null, At(100)));
         Assert.Equal((VmCondition.Absent, 0L), (Condition, _watch.Seen.LookedSince));
     }
 
@@ -112,7 +112,7 @@ public sealed class VmLifecycleTests
     [Fact]
     public void A_stop_whose_end_was_lost_while_the_hypervisor_was_silent_is_carried_out_again()
     {
-        Looks(7, 1).Orders(VmMode.Stop, 12).Hear(new VmStopped(true, ""), 1).Orders(VmMode.Watch, 0).Hear(new VmNotSeen("stalls"), 5);
+        Looks(7, 1).Orders(VmMode.Stop, 12).Hear(new VmStopped(true, ""), 1).Orders(VmMode.Watch, 0).Hear(new VmScanFailed("stalls"), 5);
         Orders(VmMode.Stop, 12);
         Assert.DoesNotContain(_effects, e => e is StopVm);
         Looks();
@@ -200,7 +200,7 @@ public sealed class VmLifecycleTests
         Looks(7, 1).Orders(VmMode.Stop, 12).Orders(VmMode.Start, 14);
         Assert.DoesNotContain(_effects, e => e is StartVm);
         Hear(new VmStopped(true, ""), 1);
-        Assert.Contains(new SayVm(new VmObservation(VmCondition.Absent, null, 12, 0, "", _now)), _effects);
+        Assert.Contains(new ReportVm(new VmObservation(VmCondition.Absent, null, 12, 0, "", _now)), _effects);
         Assert.Contains(_effects, e => e is StartVm);
         Assert.Equal(14, _watch.Seen.Order);
     }
@@ -229,9 +229,9 @@ public sealed class VmLifecycleTests
     [Fact]
     public void A_search_that_began_before_this_supervisor_is_ignored()
     {
-        Hear(new VmLooked(null, null, At(99.9)));
+        Hear(new VmScanned(null, null, At(99.9)));
         Assert.Equal(VmCondition.Unknown, Condition);
-        Assert.Equal(VmCondition.Running, Hear(new VmLooked(7, null, At(100))).Condition);
+        Assert.Equal(VmCondition.Running, Hear(new VmScanned(7, null, At(100))).Condition);
     }
 
     [Fact]
@@ -251,7 +251,7 @@ public sealed class VmLifecycleTests
     [Fact]
     public void A_started_vm_that_is_gone_after_the_hypervisor_was_silent_has_ended_under_its_order()
     {
-        Looks().Orders(VmMode.Start, 10).Hear(new VmStarted(E(1), true, 7, ""), 1).Hear(new VmNotSeen("no answer"), 1);
+        Looks().Orders(VmMode.Start, 10).Hear(new VmStarted(E(1), true, 7, ""), 1).Hear(new VmScanFailed("no answer"), 1);
         Assert.Equal(VmCondition.Unknown, Condition);
         Looks();
         Assert.Equal((VmCondition.Ended, 10L), (Condition, _watch.Seen.Order));
@@ -277,8 +277,8 @@ public sealed class VmLifecycleTests
     [Fact]
     public void An_unchanged_observation_is_not_reported_again()
     {
-        Assert.Single(Hear(new VmNotSeen("no answer"))._effects);
-        Assert.Empty(Hear(new VmNotSeen("no answer"), 1)._effects);
+        Assert.Single(Hear(new VmScanFailed("no answer"))._effects);
+        Assert.Empty(Hear(new VmScanFailed("no answer"), 1)._effects);
         Assert.Equal(At(100), _watch.Seen.Since);
     }
 
@@ -302,13 +302,13 @@ public sealed class VmLifecycleTests
     [Fact]
     public void While_the_hypervisor_is_silent_only_the_newest_start_is_remembered()
     {
-        Looks(7, 1).Hear(new VmNotSeen("no answer"), 1);
+        Looks(7, 1).Hear(new VmScanFailed("no answer"), 1);
         Assert.Equal((VmCondition.Unknown, null, 0L), (Condition, _watch.Seen.Epoch, _watch.Seen.Order));
-        Looks().Orders(VmMode.Start, 10).Hear(new VmStarted(E(1), true, 7, ""), 1).Hear(new VmNotSeen("no answer"), 1);
+        Looks().Orders(VmMode.Start, 10).Hear(new VmStarted(E(1), true, 7, ""), 1).Hear(new VmScanFailed("no answer"), 1);
         Assert.Equal((VmCondition.Unknown, E(1), 10L), (Condition, _watch.Seen.Epoch, _watch.Seen.Order));
         Looks(7, 1);
         Assert.Equal((VmCondition.Running, 10L), (Condition, _watch.Seen.Order));
-        Orders(VmMode.Stop, 12).Hear(new VmStopped(true, ""), 1).Hear(new VmNotSeen("no answer"), 1);
+        Orders(VmMode.Stop, 12).Hear(new VmStopped(true, ""), 1).Hear(new VmScanFailed("no answer"), 1);
         Assert.Equal((VmCondition.Unknown, null, 0L), (Condition, _watch.Seen.Epoch, _watch.Seen.Order));
     }
 

@@ -26,11 +26,11 @@ public sealed class PeerFailureDetectorTests
     public void A_host_is_probed_and_read_so_early_that_the_verdict_comes_with_look_after()
     {
         var watch = new WatchBench().Beat();
-        Assert.Equal(WatchAsk.None, watch.Later(0.149).Hear(new WatchTick()).Ask);
-        Assert.Equal(WatchAsk.Power | WatchAsk.Probe, watch.Later(0.001).Hear(new WatchTick()).Ask);
-        Assert.Equal(WatchAsk.None, watch.Later(0.1).Hear(new WatchTick()).Ask);
+        Assert.Equal(DetectorQueries.None, watch.Later(0.149).Hear(new DetectorTick()).Ask);
+        Assert.Equal(DetectorQueries.Power | DetectorQueries.Probe, watch.Later(0.001).Hear(new DetectorTick()).Ask);
+        Assert.Equal(DetectorQueries.None, watch.Later(0.1).Hear(new DetectorTick()).Ask);
         Assert.Equal(Verdict.Alive, watch.Probe(false).Power(Power.Off).Verdict);
-        Assert.Equal(Verdict.PoweredOff, watch.Later(0.1).Hear(new WatchTick()).Verdict);
+        Assert.Equal(Verdict.PoweredOff, watch.Later(0.1).Hear(new DetectorTick()).Verdict);
     }
 
     [Theory]
@@ -47,7 +47,7 @@ public sealed class PeerFailureDetectorTests
         {
             if (ms % 300 == 150) watch.Beat();
             if (ms == (int)(took * 1000)) watch.Power(answer, askedAgo: took);
-            if (watch.Hear(new WatchTick()).Ask.HasFlag(WatchAsk.Power)) readAt.Add(ms);
+            if (watch.Hear(new DetectorTick()).Ask.HasFlag(DetectorQueries.Power)) readAt.Add(ms);
         }
         Assert.InRange(readAt[1] - readAt[0], pause * 1000, (pause * 1000) + 151);
     }
@@ -63,25 +63,25 @@ public sealed class PeerFailureDetectorTests
     public void Ticks_at_the_requested_times_miss_nothing(bool isHost, bool answers, bool beats, bool sighted)
     {
         var (always, rests) = (new WatchBench(isHost), new WatchBench(isHost));
-        var (next, looks) = (rests.Hear(new WatchTick()).UntilLook, 0);
+        var (next, looks) = (rests.Hear(new DetectorTick()).UntilLook, 0);
         for (var ms = 1; ms <= 6000; ms++)
         {
             Both(w => w.Later(0.001));
             // It sends heartbeats for a second, and others hear it for two. Its fence is requested in the fourth, in which it answers.
             if (beats && ms <= 1000 && ms % 100 == 0) Both(w => w.Beat(sequence: ms));
             if (sighted && ms <= 2000 && ms % 100 == 50) Both(w => w.Sighted(ms));
-            if (ms == 3210) Both(w => w.Hear(new LifeKnown(isHost ? 1u : 0u, new Timers(), E(5))));
+            if (ms == 3210) Both(w => w.Hear(new BootKnown(isHost ? 1u : 0u, new Timers(), E(5))));
             next -= Sec(0.001);
-            var asked = always.Hear(new WatchTick()).Ask;
+            var asked = always.Hear(new DetectorTick()).Ask;
             if (next <= TimeSpan.Zero)
             {
-                Assert.Equal(asked, rests.Hear(new WatchTick()).Ask);
+                Assert.Equal(asked, rests.Hear(new DetectorTick()).Ask);
                 (next, looks) = (rests.UntilLook, looks + 1);
                 Assert.True(next > TimeSpan.Zero);
             }
-            else Assert.Equal(WatchAsk.None, asked);
-            if (asked.HasFlag(WatchAsk.Probe)) Both(w => w.Probe(answers && ms < 4000));
-            if (asked.HasFlag(WatchAsk.Power)) Both(w => w.Power(Power.On));
+            else Assert.Equal(DetectorQueries.None, asked);
+            if (asked.HasFlag(DetectorQueries.Probe)) Both(w => w.Probe(answers && ms < 4000));
+            if (asked.HasFlag(DetectorQueries.Power)) Both(w => w.Power(Power.On));
             Assert.Equal(always.View, rests.View);
         }
         Assert.InRange(looks, 10, 50);
@@ -135,10 +135,10 @@ public sealed class PeerFailureDetectorTests
     [Fact]
     public void A_member_that_a_configuration_makes_a_host_has_its_power_read()
     {
-        var watch = new WatchBench(isHost: false).Hear(new LifeKnown(1, new Timers(), IsHost: true));
-        Assert.Equal(WatchAsk.Power | WatchAsk.Probe, watch.Beat(boot: 1).Hear(new LookNow()).Ask);
-        Assert.Equal(1UL, watch.Hear(new LifeKnown(1, new Timers())).View.Life);
-        Assert.Null(watch.Hear(new LifeKnown(1, new Timers(), IsHost: false)).Beat(boot: 1).View.Life);
+        var watch = new WatchBench(isHost: false).Hear(new BootKnown(1, new Timers(), IsHost: true));
+        Assert.Equal(DetectorQueries.Power | DetectorQueries.Probe, watch.Beat(boot: 1).Hear(new PowerChangeHinted()).Ask);
+        Assert.Equal(1UL, watch.Hear(new BootKnown(1, new Timers())).View.Boot);
+        Assert.Null(watch.Hear(new BootKnown(1, new Timers(), IsHost: false)).Beat(boot: 1).View.Boot);
     }
 
     [Fact]
@@ -175,7 +175,7 @@ public sealed class PeerFailureDetectorTests
         Assert.Equal(reached, watch.Later(1).Probe(true).View.ReachedAt);
         // A host that is heard is also reachable; another boot starts from nothing.
         Assert.Equal(reached, watch.Later(1).Probe(false).Later(0.5).Beat().Later(1.5).Probe(true).View.ReachedAt);
-        Assert.Null(watch.Hear(new LifeKnown(2, new Timers())).View.ReachedAt);
+        Assert.Null(watch.Hear(new BootKnown(2, new Timers())).View.ReachedAt);
         watch.Later(1).Probe(false).Later(1);
         Assert.Equal(watch.Now, watch.Probe(true).View.ReachedAt);
     }
@@ -183,11 +183,11 @@ public sealed class PeerFailureDetectorTests
     [Fact]
     public void A_gap_asks_at_once_and_not_too_often()
     {
-        var watch = new WatchBench().Beat().Later(0.2).Hear(new WatchTick());
-        Assert.Equal(WatchAsk.Power | WatchAsk.Probe, watch.Ask);
-        Assert.Equal(WatchAsk.Power | WatchAsk.Probe, watch.Power(Power.On).Later(0.2).Hear(new WatchTick()).Ask);
-        Assert.Equal(WatchAsk.None, watch.Later(0.1).Hear(new WatchTick()).Ask);
-        Assert.Equal(WatchAsk.Power | WatchAsk.Probe, watch.Later(0.4).Hear(new WatchTick()).Ask);
+        var watch = new WatchBench().Beat().Later(0.2).Hear(new DetectorTick());
+        Assert.Equal(DetectorQueries.Power | DetectorQueries.Probe, watch.Ask);
+        Assert.Equal(DetectorQueries.Power | DetectorQueries.Probe, watch.Power(Power.On).Later(0.2).Hear(new DetectorTick()).Ask);
+        Assert.Equal(DetectorQueries.None, watch.Later(0.1).Hear(new DetectorTick()).Ask);
+        Assert.Equal(DetectorQueries.Power | DetectorQueries.Probe, watch.Later(0.4).Hear(new DetectorTick()).Ask);
     }
 
     [Fact]
@@ -195,7 +195,7 @@ public sealed class PeerFailureDetectorTests
     {
         var (watch, readings) = (new WatchBench(), 0);
         for (var beat = 0; beat < 75; beat++)
-            if (watch.Beat().Later(0.2).Hear(new WatchTick()).Ask.HasFlag(WatchAsk.Power)) readings++;
+            if (watch.Beat().Later(0.2).Hear(new DetectorTick()).Ask.HasFlag(DetectorQueries.Power)) readings++;
         Assert.Equal(2, readings);
     }
 
@@ -213,7 +213,7 @@ public sealed class PeerFailureDetectorTests
     public void A_query_from_before_a_boot_was_known_says_nothing_about_it()
     {
         var watch = Missing();
-        watch.Hear(new LifeKnown(2, new Timers())).Later(0.4).Power(Power.Off, askedAgo: 0.5).Probe(false, askedAgo: 0.5);
+        watch.Hear(new BootKnown(2, new Timers())).Later(0.4).Power(Power.Off, askedAgo: 0.5).Probe(false, askedAgo: 0.5);
         Assert.Equal(Verdict.Looking, watch.Verdict);
         Assert.Equal(Verdict.PoweredOff, watch.Power(Power.Off).Probe(false).Verdict);
     }
@@ -263,7 +263,7 @@ public sealed class PeerFailureDetectorTests
     public void A_replayed_boot_is_no_boot()
     {
         var watch = Missing();
-        watch.Hear(new LifeKnown(2, new Timers())).Beat(boot: 2, sequence: 1).Later(3);
+        watch.Hear(new BootKnown(2, new Timers())).Beat(boot: 2, sequence: 1).Later(3);
         var heard = watch.View.HeardAt;
         watch.Beat(boot: 1, sequence: 500).Sighted(501, boot: 1);
         Assert.Equal(heard, watch.View.HeardAt);
@@ -272,7 +272,7 @@ public sealed class PeerFailureDetectorTests
     [Fact]
     public void A_new_boot_is_heard_only_by_its_own_heartbeats()
     {
-        var watch = new WatchBench().Beat(echo: true).Hear(new LifeKnown(2, new Timers()));
+        var watch = new WatchBench().Beat(echo: true).Hear(new BootKnown(2, new Timers()));
         Assert.Equal((false, null, null), (watch.View.EverHeard, watch.View.HeardAt, watch.View.HearsUs));
         Assert.True(watch.Beat(boot: 2, sequence: 1).View.EverHeard);
     }
@@ -281,7 +281,7 @@ public sealed class PeerFailureDetectorTests
     public void Timers_run_from_the_last_sign_whatever_else_happens()
     {
         var watch = new WatchBench().Beat();
-        for (var i = 0; i < 16; i++) watch.Later(0.1).Probe(i % 2 == 0).Power(i % 2 == 0 ? Power.On : Power.Unknown).Hear(new LifeKnown(1, new Timers()));
+        for (var i = 0; i < 16; i++) watch.Later(0.1).Probe(i % 2 == 0).Power(i % 2 == 0 ? Power.On : Power.Unknown).Hear(new BootKnown(1, new Timers()));
         Assert.Equal(At(100), watch.View.HeardAt);
         Assert.Equal(Verdict.Silent, watch.Later(1.3).Power(Power.On).Probe(false).Verdict);
     }
@@ -300,14 +300,14 @@ public sealed class PeerFailureDetectorTests
     {
         var watch = new WatchBench(isHost: false).Beat(boot: 7, sequence: 10).Later(3).Beat(boot: 8, sequence: 1);
         Assert.Equal(Verdict.Alive, watch.Verdict);
-        Assert.Equal(WatchAsk.Probe, watch.Later(1).Hear(new WatchTick()).Ask);
+        Assert.Equal(DetectorQueries.Probe, watch.Later(1).Hear(new DetectorTick()).Ask);
     }
 
     [Fact]
     public void A_trap_asks_at_once_and_has_the_power_loss_known_when_the_gap_has_lasted()
     {
-        var watch = new WatchBench().Beat().Later(0.05).Hear(new LookNow());
-        Assert.Equal((WatchAsk.Power | WatchAsk.Probe, Verdict.Alive), (watch.Ask, watch.View.Verdict));
+        var watch = new WatchBench().Beat().Later(0.05).Hear(new PowerChangeHinted());
+        Assert.Equal((DetectorQueries.Power | DetectorQueries.Probe, Verdict.Alive), (watch.Ask, watch.View.Verdict));
         // Off, and nobody answers: the verdict still waits for the gap, and is there without another round of questions.
         Assert.Equal(Verdict.Alive, watch.Later(0.2).Power(Power.Off, askedAgo: 0.2).Probe(false, askedAgo: 0.2).Verdict);
         Assert.Equal(Verdict.PoweredOff, watch.Later(0.1).Verdict);
@@ -324,8 +324,8 @@ public sealed class PeerFailureDetectorTests
         for (var i = 0; i < 1000; i++)
         {
             if (i % 10 == 0) watch.Beat();
-            watch.Later(0.01).Hear(new LookNow());
-            if (watch.Ask != WatchAsk.None) asked++;
+            watch.Later(0.01).Hear(new PowerChangeHinted());
+            if (watch.Ask != DetectorQueries.None) asked++;
             Assert.Equal(Verdict.Alive, watch.View.Verdict);
         }
         Assert.InRange(asked, 9, 10);
@@ -334,21 +334,21 @@ public sealed class PeerFailureDetectorTests
     [Fact]
     public void A_forged_trap_does_not_postpone_the_queries_after_a_silence()
     {
-        var watch = new WatchBench().Beat().Later(0.3).Hear(new LookNow());
+        var watch = new WatchBench().Beat().Later(0.3).Hear(new PowerChangeHinted());
         watch.Power(Power.On).Probe(false);
-        Assert.Equal(WatchAsk.Power | WatchAsk.Probe, watch.Later(0.1).Hear(new WatchTick()).Ask);
+        Assert.Equal(DetectorQueries.Power | DetectorQueries.Probe, watch.Later(0.1).Hear(new DetectorTick()).Ask);
     }
 
     [Fact]
     public void A_reading_after_a_trap_is_void_after_the_next_heartbeat()
     {
-        var watch = new WatchBench().Beat().Later(0.05).Hear(new LookNow()).Power(Power.Off).Probe(false).Later(0.05).Beat();
+        var watch = new WatchBench().Beat().Later(0.05).Hear(new PowerChangeHinted()).Power(Power.Off).Probe(false).Later(0.05).Beat();
         Assert.Equal(Verdict.Looking, watch.Later(0.36).Verdict);
     }
 
     [Fact]
     public void Of_a_member_without_power_of_its_own_a_trap_asks_only_its_processes() =>
-        Assert.Equal(WatchAsk.Probe, new WatchBench(isHost: false).Beat(boot: 7).Hear(new LookNow()).Ask);
+        Assert.Equal(DetectorQueries.Probe, new WatchBench(isHost: false).Beat(boot: 7).Hear(new PowerChangeHinted()).Ask);
 
     [Fact]
     public void A_member_that_is_known_only_from_sightings_does_not_count_as_unhealthy() =>
@@ -385,6 +385,6 @@ public sealed class PeerFailureDetectorTests
         var watch = new WatchBench();
         Assert.NotNull(watch.Beat().Seen);
         Assert.NotNull(watch.Later(0.01).Beat().Seen);
-        Assert.Null(watch.Later(0.01).Hear(new WatchTick()).Seen);
+        Assert.Null(watch.Later(0.01).Hear(new DetectorTick()).Seen);
     }
 }

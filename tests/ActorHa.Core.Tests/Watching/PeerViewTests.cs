@@ -17,8 +17,8 @@ public sealed class PeerViewTests
         ConfigNumber = 3,
         AnsweredAt = new Instant(4),
         JournalPosition = 5,
-        Life = 6,
-        LifeLearned = new Instant(7),
+        Boot = 6,
+        BootLearnedAt = new Instant(7),
         ReachedAt = new Instant(8),
     };
 
@@ -32,10 +32,10 @@ public sealed class PeerViewTests
             var other = Some with { };
             said.SetValue(other, said.GetValue(PeerView.Unheard));
             Assert.NotEqual(Some, other);
-            Assert.False(Some.IsButLater(other));
+            Assert.False(Some.DiffersOnlyInTimes(other));
             if (!times.Contains(said.Name)) continue;
             said.SetValue(other, new Instant(9));
-            Assert.True(Some.IsButLater(other));
+            Assert.True(Some.DiffersOnlyInTimes(other));
         }
     }
 

@@ -18,7 +18,7 @@ public class BeatCodecTests
         Assert.Equal(new Incarnation(3), got.Incarnation);
         Assert.Equal(1000, got.Sequence);
         Assert.Equal(sent.AgentRun, got.AgentRun);
-        Assert.Equal(42u, got.MindAgeMs);
+        Assert.Equal(42u, got.DecisionLoopAgeMs);
         Assert.Equal(BeatHealth.HypervisorOk | BeatHealth.StorageOk, got.Health);
         Assert.Equal(5, got.ConfigNumber);
         Assert.Equal(777, got.JournalPosition);

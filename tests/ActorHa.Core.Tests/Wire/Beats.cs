@@ -22,7 +22,7 @@ internal static class Beats
             Incarnation = new Incarnation(incarnation),
             Sequence = sequence,
             AgentRun = WireIds.Of(new AgentRun("run-7")),
-            MindAgeMs = 42,
+            DecisionLoopAgeMs = 42,
             Health = BeatHealth.HypervisorOk | BeatHealth.StorageOk,
             ConfigNumber = 5,
             JournalPosition = 777,

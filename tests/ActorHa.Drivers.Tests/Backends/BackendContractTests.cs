@@ -44,7 +44,7 @@ public sealed class BackendContractTests
         var stopped = await second.StopAsync(world.Vm, TimeSpan.Zero, None);
         // Killed before its new agent has heard from it, it may count as moved.
         Assert.Equal((true, $"pid {started.Pid} killed; flushed"), (stopped.Drained, stopped.Detail));
-        Assert.Null(ProcessStamp.Of(started.Pid));
+        Assert.Null(ProcessIdentity.Of(started.Pid));
         Assert.DoesNotContain(await second.FindAsync(None), f => f.Vm == world.Vm);
     });
 
@@ -56,7 +56,7 @@ public sealed class BackendContractTests
         Assert.True(started.Started, started.Detail);
         var again = await agent.StartAsync(world.Order(4), None);
         Assert.Equal((false, $"{world.Vm} is already running: pid {started.Pid}, e3"), (again.Started, again.Detail));
-        Assert.NotNull(ProcessStamp.Of(started.Pid));
+        Assert.NotNull(ProcessIdentity.Of(started.Pid));
     });
 
     [NeedsFact(Programs, root: true)]

@@ -132,7 +132,7 @@ internal abstract class BackendWorld : IAsyncDisposable
             {
                 _isAsked |= arguments.Any(a => a.Contains(Vm.Value, StringComparison.Ordinal));
                 if (arguments.Any(a => a.Contains(Vm.Value, StringComparison.Ordinal))) _goesOn.Wait();
-                return Spawn.Start(program, arguments, log);
+                return DetachedProcess.Start(program, arguments, log);
             },
         };
 

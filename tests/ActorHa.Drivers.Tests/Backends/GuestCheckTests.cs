@@ -47,7 +47,7 @@ public sealed class GuestCheckTests
     [InlineData("rbd:pool/disk")]
     [InlineData("/dev/zero")]
     public void A_disk_that_cannot_be_read_as_a_path_proves_no_loss(string disk) =>
-        Assert.Equal(ProbeOutcome.Unknown, DiskReading.Read(() => [disk]).Outcome);
+        Assert.Equal(ProbeOutcome.Unknown, DiskReadProbe.Read(() => [disk]).Outcome);
 
     [Fact]
     public void The_guest_agents_socket_is_found_in_arguments_as_Proxmox_writes_them()
@@ -58,8 +58,8 @@ public sealed class GuestCheckTests
             "-chardev", "socket,path=/var/run/qemu-server/101.qga,server=on,wait=off,id=qga0",
             "-device", "virtserialport,chardev=qga0,name=org.qemu.guest_agent.0",
         ];
-        Assert.Equal("/var/run/qemu-server/101.qga", Arguments.Read(1, arguments)!.GuestAgentSocket);
-        Assert.Null(Arguments.Read(1, arguments[..^2])!.GuestAgentSocket);
+        Assert.Equal("/var/run/qemu-server/101.qga", QemuProcessArguments.Read(1, arguments)!.GuestAgentSocket);
+        Assert.Null(QemuProcessArguments.Read(1, arguments[..^2])!.GuestAgentSocket);
     }
 
     private static async Task PausedAndResumedAsync(BackendWorld world, Action makeRoom)

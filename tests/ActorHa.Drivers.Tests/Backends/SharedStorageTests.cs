@@ -67,12 +67,12 @@ public sealed class SharedStorageTests
         Programs.Run("chmod", "755", bench.Dir);
         Programs.Run("chmod", "700", folder, image);
         Programs.Run("chown", "-R", "64055:64055", folder);
-        Assert.Equal(-1, Squashed(() => Native.Open(image, Native.OReadOnly, 0)));
+        Assert.Equal(-1, Squashed(() => LinuxNative.Open(image, LinuxNative.OReadOnly, 0)));
 
         Assert.True((await driver.StartAsync(bench.Order(7, "-drive", $"file={image},format=raw"), None)).Started);
         var stopped = await driver.StopAsync(bench.Vm, TimeSpan.Zero, None);
         Assert.True(stopped.Drained, stopped.Detail);
-        Assert.Equal(FileOwner.NoEntry, Squashed(() => FileOwner.Look(Path.Combine(folder, "missing.raw"), out _)));
+        Assert.Equal(RootSquashFileAccess.NoEntry, Squashed(() => RootSquashFileAccess.Look(Path.Combine(folder, "missing.raw"), out _)));
     }
 
     [NeedsFact(Virsh.Programs + " chmod stat", root: true)]

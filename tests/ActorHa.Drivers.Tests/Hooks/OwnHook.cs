@@ -38,7 +38,7 @@ internal sealed class OwnHook(string driver, string folder, string runtimeDirect
 
     /// <summary>The list has this VM.</summary>
     public void Manage(VmName vm, string id) =>
-        new ManagedList(List).Write([new ManagedVm(driver, id, vm.Value, "", "hosta")], _ => true);
+        new ManagedVmList(List).Write([new ManagedVm(driver, id, vm.Value, "", "hosta")], _ => true);
 
     /// <summary>The sentence of a refusal, and that the start was passed on.</summary>
     public async Task RefusedAsync(string said, VmName vm)

@@ -50,7 +50,7 @@ public sealed class EtcdCertificateTests
         await using var cluster = await EtcdCluster.StartAsync(tls: true);
         var files = cluster.TlsOf(new("pinkiepie"));
         await ExpireAsync(files, Path.Combine(cluster.Pki, "ca.key"));
-        await using var members = new EtcdMembers(cluster.Options() with { Tls = files });
+        await using var members = new EtcdConnections(cluster.Options() with { Tls = files });
         using var meter = new EtcdMetricsScraper(cluster.Endpoint(0), files);
         Task<int> AnsweringAsync() => members.ConnectAsync(TimeSpan.FromSeconds(5), default);
         Assert.Equal(0, await AnsweringAsync());
@@ -77,7 +77,7 @@ public sealed class EtcdCertificateTests
         {
             cluster.KillMember(name);
             cluster.Restart(name);
-            await using var members = new EtcdMembers(cluster.Options(name));
+            await using var members = new EtcdConnections(cluster.Options(name));
             var leadership = new EtcdLeadership(members);
             await Eventually.TrueAsync(
                 async () => await leadership.LookAsync() is { Sure: true } seen && seen.Members.All(m => m.Answered), "three and a leader");
@@ -102,7 +102,7 @@ public sealed class EtcdCertificateTests
     {
         await using var cluster = await EtcdCluster.StartAsync(tls: true);
         Reissue(cluster.TlsOf(EtcdCluster.Names[1]), Path.Combine(cluster.Pki, "ca.key"), TimeSpan.FromDays(30), without);
-        await using var members = new EtcdMembers(cluster.Options());
+        await using var members = new EtcdConnections(cluster.Options());
         await Eventually.TrueAsync(async () => await members.ConnectAsync(TimeSpan.FromSeconds(5), default) == believed, "such answers");
     }
 

@@ -106,7 +106,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
 
     public async Task<MemberName> LeaderAsync()
     {
-        await using var members = new EtcdMembers(Options());
+        await using var members = new EtcdConnections(Options());
         var leadership = new EtcdLeadership(members);
         MemberName? leader = null;
         await Eventually.TrueAsync(
@@ -138,7 +138,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
         var free = FreePorts(Names.Length * 2);
         for (var i = 0; i < Names.Length; i++) _ports[i] = (free[2 * i], free[2 * i + 1]);
         for (var i = 0; i < Names.Length; i++) StartMember(i, "new");
-        await using var members = new EtcdMembers(Options());
+        await using var members = new EtcdConnections(Options());
         var leadership = new EtcdLeadership(members);
         await Eventually.TrueAsync(
             async () =>

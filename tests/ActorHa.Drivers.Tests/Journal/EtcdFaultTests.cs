@@ -49,7 +49,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     {
         await using var cluster = await EtcdCluster.StartAsync();
         var leader = await cluster.LeaderAsync();
-        await using var members = new EtcdMembers(cluster.Options(leader));
+        await using var members = new EtcdConnections(cluster.Options(leader));
         var store = new EtcdJournalStore(members, "test");
         var one = await JournalStoreContract.Committed(store, JournalHead.Empty, "one");
         var others = EtcdCluster.Names.Where(n => n != leader).ToArray();
@@ -74,7 +74,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     public async Task An_append_whose_answer_was_lost_is_found_committed_by_repetition()
     {
         await using var cluster = await EtcdCluster.StartAsync();
-        await using var members = new EtcdMembers(cluster.Options());
+        await using var members = new EtcdConnections(cluster.Options());
         await members.ConnectAsync(Patience, default);
         var store = new EtcdJournalStore(members, "test");
         // A patience shorter than a sync of a disk: asked, but not waited for.
@@ -98,7 +98,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     public async Task A_starting_agent_reads_a_journal_of_large_entries()
     {
         await using var cluster = await EtcdCluster.StartAsync();
-        await using var members = new EtcdMembers(cluster.Options());
+        await using var members = new EtcdConnections(cluster.Options());
         var store = new EtcdJournalStore(members, "test");
         var head = JournalHead.Empty;
         // Configurations as long as they may be, and more of them than the longest answer that is taken can hold.
@@ -146,7 +146,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         {
             Members = options.Members.SetItem(0, new EtcdEndpoint(EtcdCluster.Names[0], new Uri($"http://127.0.0.1:{at.Port}"))),
         };
-        await using var members = new EtcdMembers(options);
+        await using var members = new EtcdConnections(options);
         Assert.Equal(2, await members.ConnectAsync(TimeSpan.FromSeconds(2), default));
         var store = new EtcdJournalStore(members, "test");
         var began = Stopwatch.GetTimestamp();
@@ -169,8 +169,8 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     {
         await using var cluster = await EtcdCluster.StartAsync();
         var followers = EtcdCluster.Names.Remove(await cluster.LeaderAsync());
-        await using var watching = new EtcdMembers(cluster.Options(followers[0]));
-        await using var writing = new EtcdMembers(cluster.Options(followers[1]));
+        await using var watching = new EtcdConnections(cluster.Options(followers[0]));
+        await using var writing = new EtcdConnections(cluster.Options(followers[1]));
         var store = new EtcdJournalStore(writing, "test");
         using var enough = new CancellationTokenSource();
         var woken = 0;
@@ -193,12 +193,12 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     {
         await using var cluster = await EtcdCluster.StartAsync();
         var followers = EtcdCluster.Names.Remove(await cluster.LeaderAsync());
-        await using var members = new EtcdMembers(
+        await using var members = new EtcdConnections(
             cluster.Options(followers[0]) with
             {
                 KeepWarm = TimeSpan.FromMilliseconds(200),
                 KeepWarmLimit = TimeSpan.FromMilliseconds(300),
-                FirstRests = TimeSpan.FromSeconds(1),
+                LocalMemberBackoff = TimeSpan.FromSeconds(1),
             });
         var store = new EtcdJournalStore(members, "test");
         cluster.Freeze(followers[0]);
@@ -216,7 +216,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     public async Task A_full_etcd_says_so_and_nothing_is_appended()
     {
         await using var cluster = await EtcdCluster.StartAsync(extra: "--quota-backend-bytes=262144");
-        await using var members = new EtcdMembers(cluster.Options());
+        await using var members = new EtcdConnections(cluster.Options());
         var store = new EtcdJournalStore(members, "test");
         var head = JournalHead.Empty;
         AppendOutcome outcome = new AppendCommitted();
@@ -248,7 +248,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         var leader = await cluster.LeaderAsync();
         var victim = hurtLeader ? leader : EtcdCluster.Names.Remove(leader)[0];
         await using var members =
-            new EtcdMembers(cluster.Options(localIsHurt ? victim : EtcdCluster.Names.Remove(victim).Remove(leader)[0]));
+            new EtcdConnections(cluster.Options(localIsHurt ? victim : EtcdCluster.Names.Remove(victim).Remove(leader)[0]));
         await members.ConnectAsync(Patience, default);
         var store = new EtcdJournalStore(members, "test");
         var head = JournalHead.Empty;

@@ -26,14 +26,14 @@ public sealed class HealthyEtcd : IAsyncLifetime
 [ContractNeeds("etcd")]
 public sealed class EtcdJournalStoreTests(HealthyEtcd etcd) : JournalStoreContract, IClassFixture<HealthyEtcd>
 {
-    private readonly EtcdMembers[] _members = new EtcdMembers[2];
+    private readonly EtcdConnections[] _members = new EtcdConnections[2];
 
     protected override async Task<(IJournalStore First, IJournalStore Second)> OpenAsync()
     {
         var cluster = await etcd.ClusterAsync();
         var name = Guid.NewGuid().ToString("N");
-        _members[0] = new EtcdMembers(cluster.Options(EtcdCluster.Names[0]));
-        _members[1] = new EtcdMembers(cluster.Options(EtcdCluster.Names[1]));
+        _members[0] = new EtcdConnections(cluster.Options(EtcdCluster.Names[0]));
+        _members[1] = new EtcdConnections(cluster.Options(EtcdCluster.Names[1]));
         return (new EtcdJournalStore(_members[0], name), new EtcdJournalStore(_members[1], name));
     }
 
@@ -56,7 +56,7 @@ public sealed class EtcdJournalStoreTests(HealthyEtcd etcd) : JournalStoreContra
     public async Task A_member_of_another_cluster_is_not_believed()
     {
         var cluster = await etcd.ClusterAsync();
-        await using var members = new EtcdMembers(cluster.Options() with { ClusterId = 0xbad });
+        await using var members = new EtcdConnections(cluster.Options() with { ClusterId = 0xbad });
         var store = new EtcdJournalStore(members, "pinned");
         var fault = await Assert.ThrowsAsync<JournalUnavailableException>(() => store.ReadAsync(0, TimeSpan.FromSeconds(1), default));
         Assert.Contains("another cluster", fault.Message, StringComparison.Ordinal);

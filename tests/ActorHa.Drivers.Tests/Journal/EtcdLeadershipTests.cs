@@ -16,7 +16,7 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
     public async Task Leadership_moves_to_each_member_and_appends_go_on()
     {
         await using var cluster = await EtcdCluster.StartAsync();
-        await using var members = new EtcdMembers(cluster.Options());
+        await using var members = new EtcdConnections(cluster.Options());
         var leadership = new EtcdLeadership(members);
         var store = new EtcdJournalStore(members, "test");
         var head = JournalHead.Empty;
@@ -36,7 +36,7 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
     {
         await using var cluster = await EtcdCluster.StartAsync();
         var old = await cluster.LeaderAsync();
-        await using var members = new EtcdMembers(cluster.Options(old));
+        await using var members = new EtcdConnections(cluster.Options(old));
         var leadership = new EtcdLeadership(members);
         var before = await leadership.LookAsync();
         cluster.Freeze(old);
@@ -54,7 +54,7 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
     {
         await using var cluster = await EtcdCluster.StartAsync();
         var leader = await cluster.LeaderAsync();
-        await using var members = new EtcdMembers(cluster.Options(leader));
+        await using var members = new EtcdConnections(cluster.Options(leader));
         foreach (var other in EtcdCluster.Names.Remove(leader)) cluster.KillMember(other);
         var report = await new EtcdLeadership(members).LookAsync();
         Assert.False(report.Sure);
@@ -66,7 +66,7 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
     {
         await using var cluster = await EtcdCluster.StartAsync();
         var peer = EtcdCluster.Names[1];
-        await using var members = new EtcdMembers(cluster.Options(EtcdCluster.Names[0]));
+        await using var members = new EtcdConnections(cluster.Options(EtcdCluster.Names[0]));
         await members.ConnectAsync(Patience, default);
         var probe = new EtcdPeerProbe(members);
         Assert.True(await probe.AnswersAsync(peer, Patience, default));
@@ -90,14 +90,14 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
     public async Task With_mutual_tls_only_holders_of_a_certificate_of_the_ca_get_in()
     {
         await using var cluster = await EtcdCluster.StartAsync(tls: true);
-        await using var members = new EtcdMembers(cluster.Options());
+        await using var members = new EtcdConnections(cluster.Options());
         Assert.Equal(3, await members.ConnectAsync(Patience, default));
         var store = new EtcdJournalStore(members, "test");
         await JournalStoreContract.Committed(store, JournalHead.Empty, "one");
         Assert.True(await new EtcdPeerProbe(members).AnswersAsync(EtcdCluster.Names[2], Patience, default));
 
         // A certificate of the CA, but made for no address of etcd's: a client all the same (loopback is in every one).
-        await using var client = new EtcdMembers(cluster.Options() with { Tls = cluster.TlsOf(new MemberName("pinkiepie")) });
+        await using var client = new EtcdConnections(cluster.Options() with { Tls = cluster.TlsOf(new MemberName("pinkiepie")) });
         Assert.Equal(3, await client.ConnectAsync(Patience, default));
 
         var foreign = Path.Combine(cluster.Pki, "foreign");
@@ -105,9 +105,9 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
         var own = cluster.TlsOf(EtcdCluster.Names[0]);
         var theirs =
             new EtcdTls(Path.Combine(foreign, "ca.crt"), Path.Combine(foreign, "applejack.crt"), Path.Combine(foreign, "applejack.key"));
-        await using var stranger = new EtcdMembers(cluster.Options() with { Tls = theirs with { CaFile = own.CaFile } });
+        await using var stranger = new EtcdConnections(cluster.Options() with { Tls = theirs with { CaFile = own.CaFile } });
         Assert.Equal(0, await stranger.ConnectAsync(TimeSpan.FromSeconds(2), default));
-        await using var distrusting = new EtcdMembers(cluster.Options() with { Tls = own with { CaFile = theirs.CaFile } });
+        await using var distrusting = new EtcdConnections(cluster.Options() with { Tls = own with { CaFile = theirs.CaFile } });
         Assert.Equal(0, await distrusting.ConnectAsync(TimeSpan.FromSeconds(2), default));
     }
 
@@ -119,7 +119,7 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
     {
         await using var cluster = await EtcdCluster.StartAsync(tls: true);
         var (peer, own) = (EtcdCluster.Names[2], cluster.TlsOf(new MemberName("pinkiepie")));
-        await using var members = new EtcdMembers(cluster.Options() with { Tls = own });
+        await using var members = new EtcdConnections(cluster.Options() with { Tls = own });
         Assert.Equal(3, await members.ConnectAsync(Patience, default));
         await File.WriteAllTextAsync(own.KeyFile, "no key");
         // Slow enough that a new connection is tried as well.
@@ -135,7 +135,7 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
     {
         await using var cluster = await EtcdCluster.StartAsync(tls: true);
         var leader = await cluster.LeaderAsync();
-        await using var members = new EtcdMembers(cluster.Options(leader));
+        await using var members = new EtcdConnections(cluster.Options(leader));
         await members.ConnectAsync(Patience, default);
         var store = new EtcdJournalStore(members, "test");
         using var enough = new CancellationTokenSource();
@@ -209,7 +209,7 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
         string[] notHere = ["file", "data-dir", "cert", "heartbeat", "election", "pre-vote", "logger", "log-level"];
         var extra = flags.Where(f => !notHere.Any(n => f.Contains(n, StringComparison.Ordinal)));
         await using var cluster = await EtcdCluster.StartAsync(extra: string.Join(' ', extra));
-        await using var members = new EtcdMembers(cluster.Options());
+        await using var members = new EtcdConnections(cluster.Options());
         await JournalStoreContract.Committed(new EtcdJournalStore(members, "test"), JournalHead.Empty, "one");
     }
 
@@ -217,7 +217,7 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
     public async Task Latency_of_sequential_appends_is_printed()
     {
         await using var cluster = await EtcdCluster.StartAsync();
-        await using var members = new EtcdMembers(cluster.Options());
+        await using var members = new EtcdConnections(cluster.Options());
         await members.ConnectAsync(Patience, default);
         var store = new EtcdJournalStore(members, "test");
         var head = JournalHead.Empty;

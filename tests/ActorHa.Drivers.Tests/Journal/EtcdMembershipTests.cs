@@ -18,15 +18,15 @@ public sealed class EtcdMembershipTests
         var (spike, stranger) = (EtcdCluster.Names[2], new MemberName("gone"));
         foreach (var (name, reason) in new[] { (spike, "spike is now at 127.0.0.1"), (stranger, "was removed") })
         {
-            var old = new EtcdMembership(name, _ => false);
-            await using var members = new EtcdMembers(cluster.Options()) { Membership = old };
+            var old = new EtcdMembershipGuard(name, _ => false);
+            await using var members = new EtcdConnections(cluster.Options()) { Membership = old };
             await Eventually.TrueAsync(async () => !await PulsesAsync(members, name) && old.IsKnown, "a verdict");
             Assert.Contains(reason, old.WhyExcluded);
         }
 
         var isMember = true;
-        var membership = new EtcdMembership(EtcdCluster.Names[0], at => isMember && IPAddress.IsLoopback(at)) { Validity = TimeSpan.Zero };
-        await using var own = new EtcdMembers(cluster.Options()) { Membership = membership };
+        var membership = new EtcdMembershipGuard(EtcdCluster.Names[0], at => isMember && IPAddress.IsLoopback(at)) { Validity = TimeSpan.Zero };
+        await using var own = new EtcdConnections(cluster.Options()) { Membership = membership };
         IEnumerable<MemberName> pulsed = [];
         await Eventually.TrueAsync(async () =>
         {
@@ -41,6 +41,6 @@ public sealed class EtcdMembershipTests
         await Eventually.TrueAsync(async () => !await PulsesAsync(own, spike) && membership.WhyExcluded is not null, "a new verdict");
     }
 
-    private static async Task<bool> PulsesAsync(EtcdMembers members, MemberName name) =>
+    private static async Task<bool> PulsesAsync(EtcdConnections members, MemberName name) =>
         (await new EtcdJournalStore(members, "test").PulseAsync(name, "x"u8.ToArray(), Patience, None)).Accepted;
 }

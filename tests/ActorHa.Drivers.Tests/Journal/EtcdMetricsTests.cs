@@ -55,11 +55,11 @@ public sealed class EtcdMetricsTests
     public async Task Text_that_is_not_metrics_gives_no_values(string text)
     {
         using var reader = new StringReader(text);
-        var said = (await EtcdReading.ParseAsync(reader, default)).Since(null);
+        var said = (await EtcdMetricsSample.ParseAsync(reader, default)).Since(null);
         Assert.Equal(new StoreFigures("", false, TimeSpan.Zero, TimeSpan.Zero, 0), said with { SlowSync = TimeSpan.Zero });
     }
 
-    private static async Task<EtcdReading> ParseAsync(int count, int sum, int quick, int slow)
+    private static async Task<EtcdMetricsSample> ParseAsync(int count, int sum, int quick, int slow)
     {
         using var text = new StringReader($$"""
             # HELP etcd_disk_wal_fsync_duration_seconds The latency distributions of fsync called by WAL.
@@ -71,6 +71,6 @@ public sealed class EtcdMetricsTests
             etcd_server_is_leader 1
             etcd_server_version{server_version="3.5.16"} 1
             """);
-        return await EtcdReading.ParseAsync(text, default);
+        return await EtcdMetricsSample.ParseAsync(text, default);
     }
 }

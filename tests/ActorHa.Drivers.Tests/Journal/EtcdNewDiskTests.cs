@@ -16,7 +16,7 @@ public sealed class EtcdNewDiskTests
         var living = string.Join(',', Enumerable.Range(0, 2).Select(i => cluster.Endpoint(i).Address.GetLeftPart(UriPartial.Authority)));
         string[] ctl = ["ETCDCTL_API=3", "ETCDCTL_COMMAND_TIMEOUT=1m", $"ETCDCTL_ENDPOINTS={living}", "etcdctl"];
         string Ctl(params string[] words) => Programs.Run("env", [.. ctl, .. words]);
-        await using var members = new EtcdMembers(cluster.Options());
+        await using var members = new EtcdConnections(cluster.Options());
         await JournalStoreContract.Committed(new EtcdJournalStore(members, "test"), JournalHead.Empty, "written before");
         cluster.LoseDisk(lost);
 
@@ -25,7 +25,7 @@ public sealed class EtcdNewDiskTests
         await Eventually.TrueAsync(() => Does("member", "add", lost.Value, $"--peer-urls={cluster.PeerUrl(lost)}"), "addition");
         cluster.Restart(lost);
 
-        await using var alone = new EtcdMembers(new EtcdOptions { Members = [cluster.Endpoint(EtcdCluster.Names.Length - 1)] });
+        await using var alone = new EtcdConnections(new EtcdOptions { Members = [cluster.Endpoint(EtcdCluster.Names.Length - 1)] });
         var tail = 0;
         await Eventually.TrueAsync(IsThereAsync, "journal on the new disk");
         Assert.Equal(1, tail);

@@ -23,10 +23,10 @@ public sealed class EtcdSlowDiskTests(ITestOutputHelper output)
         await using var cluster = await EtcdCluster.StartAsync(extra: "--heartbeat-interval=500 --election-timeout=5000");
         var others = EtcdCluster.Names.Remove(Witness).Select(n => cluster.Endpoint(EtcdCluster.Names.IndexOf(n)));
         await using var figures = new EtcdMetrics(cluster.Endpoint(EtcdCluster.Names.IndexOf(Witness)), null, others);
-        await using var members = new EtcdMembers(cluster.Options(Witness));
+        await using var members = new EtcdConnections(cluster.Options(Witness));
         var moves = new List<string>();
         void Note(MemberName from, MemberName to, string why) => moves.Add($"{from} → {to}: {why}");
-        var keeper = new EtcdLeaderKeeper(new EtcdLeadership(members), figures, Witness, isWitness: true, Note);
+        var keeper = new EtcdLeaderPlacement(new EtcdLeadership(members), figures, Witness, isWitness: true, Note);
         using var enough = new CancellationTokenSource();
         var keeping = keeper.RunAsync(enough.Token);
         var beating = BeatAsync(new EtcdJournalStore(members, "test"), enough.Token);
@@ -52,7 +52,7 @@ public sealed class EtcdSlowDiskTests(ITestOutputHelper output)
     {
         // As the unit has them: a vote, too, needs a sync, and one that comes after the candidate's time-out is lost.
         await using var cluster = await EtcdCluster.StartAsync(extra: "--heartbeat-interval=100 --election-timeout=1000");
-        await using var members = new EtcdMembers(cluster.Options(EtcdCluster.Names[1]));
+        await using var members = new EtcdConnections(cluster.Options(EtcdCluster.Names[1]));
         var leadership = new EtcdLeadership(members);
         await Eventually.TrueAsync(() => leadership.MoveToAsync(EtcdCluster.Names[0]), "leader at the host that dies");
         var store = new EtcdJournalStore(members, "test");
@@ -85,7 +85,7 @@ public sealed class EtcdSlowDiskTests(ITestOutputHelper output)
     public async Task A_probe_is_answered_while_the_disk_is_waited_for()
     {
         await using var cluster = await EtcdCluster.StartAsync(extra: "--heartbeat-interval=500 --election-timeout=5000");
-        await using var members = new EtcdMembers(cluster.Options(EtcdCluster.Names[0]));
+        await using var members = new EtcdConnections(cluster.Options(EtcdCluster.Names[0]));
         await Eventually.TrueAsync(() => new EtcdLeadership(members).MoveToAsync(EtcdCluster.Names[0]), "leader at a quick disk");
         var probe = new EtcdPeerProbe(members);
         using var slow = cluster.SlowDisk(Witness, TimeSpan.FromSeconds(4));

@@ -19,7 +19,7 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
     {
         await using var cluster = await EtcdCluster.StartAsync(extra: $"--quota-backend-bytes={Quota}");
         var (away, living) = (EtcdCluster.Names[0], EtcdCluster.Names[1]);
-        await using var members = new EtcdMembers(cluster.Options(living));
+        await using var members = new EtcdConnections(cluster.Options(living));
         var store = new EtcdJournalStore(members, "test");
         var head = await JournalStoreContract.Committed(store, JournalHead.Empty, "written before");
         await FillAsync(store);
@@ -48,14 +48,14 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
         head = await JournalStoreContract.Committed(store, head, "written after");
 
         cluster.Restart(away);
-        await using var own = new EtcdMembers(cluster.Options(away));
+        await using var own = new EtcdConnections(cluster.Options(away));
         var there = new EtcdJournalStore(own, "test");
         await Eventually.TrueAsync(
             async () => (await there.PulseAsync(away, new byte[Large], Patience, default)).Full,
             "its full database stops all");
         await using var its = new EtcdMetrics(cluster.Endpoint(0), null);
         await Eventually.TrueAsync(() => its.Now is not null, "figures of its own");
-        var keeper = new EtcdSpaceKeeper(own, its, output.WriteLine);
+        var keeper = new EtcdSpaceReclaimer(own, its, output.WriteLine);
         await keeper.LookAsync(default);
         await Eventually.TrueAsync(() => TakesAsync(there), "writes with the host that came back", 10);
         await JournalStoreContract.Committed(store, head, "written with all");
@@ -67,7 +67,7 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
     public async Task Another_members_size_is_followed_while_it_fills_up_and_while_room_is_made()
     {
         await using var cluster = await EtcdCluster.StartAsync(extra: $"--quota-backend-bytes={Quota}");
-        await using var members = new EtcdMembers(cluster.Options());
+        await using var members = new EtcdConnections(cluster.Options());
         await using var figures = new EtcdMetrics(cluster.Endpoint(0), null, cluster.Endpoint(1));
         long? Others() => figures.Members.GetValueOrDefault(EtcdCluster.Names[1])?.Bytes;
         await Eventually.TrueAsync(() => Others() is not null, "figures");

@@ -12,7 +12,7 @@ namespace ActorHa.Drivers.Tests.Journal;
 /// </summary>
 public sealed class EtcdTxnsTests
 {
-    private static readonly EtcdTxns Txns = new("c");
+    private static readonly EtcdTransactions Txns = new("c");
     private static readonly byte[] HeadKey = Utf8("/actorha/c/head");
     private static readonly byte[] FirstKey = Utf8("/actorha/c/journal/00000000000000000001");
     private static readonly byte[] EighthKey = Utf8("/actorha/c/journal/00000000000000000008");
@@ -48,7 +48,7 @@ public sealed class EtcdTxnsTests
     [Fact]
     public void An_answer_without_its_ranges_is_unknown()
     {
-        var outcome = EtcdTxns.Outcome(new TxnResponse(), JournalHead.Empty, new JournalHead(1, 1, "x"), Utf8("entry"));
+        var outcome = EtcdTransactions.Outcome(new TxnResponse(), JournalHead.Empty, new JournalHead(1, 1, "x"), Utf8("entry"));
         Assert.IsType<AppendUnknown>(outcome);
     }
 
@@ -60,7 +60,7 @@ public sealed class EtcdTxnsTests
         {
             Responses = { new ResponseOp { ResponseRange = head }, new ResponseOp { ResponseRange = new RangeResponse() } },
         };
-        var outcome = EtcdTxns.Outcome(answer, new JournalHead(1, 4, "d"), new JournalHead(1, 5, "e"), Utf8("entry"));
+        var outcome = EtcdTransactions.Outcome(answer, new JournalHead(1, 4, "d"), new JournalHead(1, 5, "e"), Utf8("entry"));
         Assert.Contains("no longer in the store", Assert.IsType<AppendUnknown>(outcome).Why, StringComparison.Ordinal);
     }
 
@@ -72,7 +72,7 @@ public sealed class EtcdTxnsTests
         {
             Responses = { new ResponseOp { ResponseRange = head }, new ResponseOp { ResponseRange = new RangeResponse() } },
         };
-        var outcome = EtcdTxns.Outcome(answer, new JournalHead(1, 4, "d"), new JournalHead(1, 5, "e"), Utf8("entry"));
+        var outcome = EtcdTransactions.Outcome(answer, new JournalHead(1, 4, "d"), new JournalHead(1, 5, "e"), Utf8("entry"));
         Assert.Contains("damaged", Assert.IsType<AppendUnknown>(outcome).Why, StringComparison.Ordinal);
     }
 

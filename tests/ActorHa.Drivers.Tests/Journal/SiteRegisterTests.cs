@@ -27,8 +27,8 @@ public sealed class SiteRegisterTests
     public async Task The_register_in_etcd_meets_the_contract()
     {
         await using var cluster = await EtcdCluster.StartAsync();
-        await using var one = new EtcdMembers(cluster.Options());
-        await using var other = new EtcdMembers(cluster.Options(EtcdCluster.Names[1]));
+        await using var one = new EtcdConnections(cluster.Options());
+        await using var other = new EtcdConnections(cluster.Options(EtcdCluster.Names[1]));
         await using var journal = new EtcdJournalStore(one, "pony");
         Task PulseAsync(MemberName member) => journal.PulseAsync(member, new byte[] { 1 }, Patience, default);
         await KeepsItsContractAsync(new EtcdSiteRegister(one, "pony"), new EtcdSiteRegister(other, "pony"), PulseAsync);

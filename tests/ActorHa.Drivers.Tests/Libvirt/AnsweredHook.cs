@@ -38,7 +38,7 @@ internal sealed class AnsweredHook(LibvirtBench bench)
 
     /// <summary>Puts the bench's VM on the hook's list.</summary>
     public void Manage() =>
-        new ManagedList(At("hook")).Write([new ManagedVm("libvirt", bench.Vm.Value, bench.Vm.Value, "", "hosta")], _ => true);
+        new ManagedVmList(At("hook")).Write([new ManagedVm("libvirt", bench.Vm.Value, bench.Vm.Value, "", "hosta")], _ => true);
 
     /// <summary>Requests wait for an answer.</summary>
     public void Hold() => File.WriteAllText(At("hold"), "");

@@ -16,7 +16,7 @@ public sealed class BindingTests
     private LibvirtConnection Open()
     {
         var connection = LibvirtConnection.Open("test:///default");
-        connection.Hear(e =>
+        connection.Subscribe(e =>
         {
             if (e.Domain == _name) _told.Enqueue(e);
         });

@@ -101,7 +101,7 @@ public sealed class DomainOperationTests
     {
         await using var bench = new LibvirtBench();
         var file = Path.Combine(bench.Daemon.Dir, "domain.xml");
-        await File.WriteAllTextAsync(file, DomainText.ForKeeping(Domain.Empty(), bench.Vm, new MemberName("hostA")));
+        await File.WriteAllTextAsync(file, DomainXmlBuilder.ForKeeping(Domain.Empty(), bench.Vm, new MemberName("hostA")));
         await bench.Daemon.VirshAsync("define", file);
         await bench.VirshAsync("start");
         await bench.VirshAsync("managedsave");

@@ -10,7 +10,7 @@ public sealed class DomainTextTests
     private static readonly MemberName Host = new("hostA");
 
     private static XElement Started(string definition, long epoch = 8) =>
-        XElement.Parse(DomainText.ForStart(definition, Mail, Host, new Epoch(epoch)));
+        XElement.Parse(DomainXmlBuilder.ForStart(definition, Mail, Host, new Epoch(epoch)));
 
     private static string[] Epochs(XElement domain)
     {
@@ -29,10 +29,10 @@ public sealed class DomainTextTests
     [Fact]
     public void Xml_copied_from_a_started_domain_carries_only_the_new_epoch()
     {
-        var again = Started(DomainText.ForStart(Domain.Empty(more: "<sysinfo type='smbios'><bios/></sysinfo>"), Mail, Host, new Epoch(7)));
+        var again = Started(DomainXmlBuilder.ForStart(Domain.Empty(more: "<sysinfo type='smbios'><bios/></sysinfo>"), Mail, Host, new Epoch(7)));
         Assert.Equal(["8"], Epochs(again));
         Assert.Equal(2, again.Elements("sysinfo").Count());
-        Assert.DoesNotContain("opt/actorha", DomainText.ForKeeping(again.ToString(), Mail, Host));
+        Assert.DoesNotContain("opt/actorha", DomainXmlBuilder.ForKeeping(again.ToString(), Mail, Host));
     }
 
     [Fact]
@@ -62,11 +62,11 @@ public sealed class DomainTextTests
     public void The_store_of_a_tpm_outlives_the_domain()
     {
         const string tpm = "<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>";
-        Assert.True(DomainText.MayLoseTpm(Domain.Empty(tpm)));
-        var started = DomainText.ForStart(Domain.Empty(tpm), Mail, Host, new Epoch(8));
-        Assert.True(DomainText.HasTpm(started));
-        Assert.False(DomainText.MayLoseTpm(started));
-        Assert.False(DomainText.HasTpm(Domain.Empty()));
+        Assert.True(DomainXmlBuilder.MayLoseTpm(Domain.Empty(tpm)));
+        var started = DomainXmlBuilder.ForStart(Domain.Empty(tpm), Mail, Host, new Epoch(8));
+        Assert.True(DomainXmlBuilder.HasTpm(started));
+        Assert.False(DomainXmlBuilder.MayLoseTpm(started));
+        Assert.False(DomainXmlBuilder.HasTpm(Domain.Empty()));
     }
 
     [Fact]

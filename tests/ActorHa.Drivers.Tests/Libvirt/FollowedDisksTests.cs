@@ -123,7 +123,7 @@ public sealed class FollowedDisksTests
         Assert.Equal(records, agent.DisksOf(bench.Vm)!.Records);
         await bench.VirshAsync("checkpoint-delete", "monday", "--metadata");
         await agent.DescribeAsync(None);
-        Assert.Equal(["z-first", "a-second", "later"], DomainRecord.Unpack(agent.DisksOf(bench.Vm)!.Records)!.Select(r => r.Name));
+        Assert.Equal(["z-first", "a-second", "later"], DomainSnapshotRecord.Unpack(agent.DisksOf(bench.Vm)!.Records)!.Select(r => r.Name));
 
         // A VM that leaves the cluster is stopped; the journal no longer follows it meanwhile.
         bench.Manage(agent, manages: false);

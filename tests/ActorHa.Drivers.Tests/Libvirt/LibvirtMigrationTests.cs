@@ -28,7 +28,7 @@ public sealed class LibvirtMigrationTests
 
         Assert.Equal(MigrationAnswer.Done, await source.Backend.Migration.SendAsync(vm, Order, socket, _ => { }, None));
         await Bench.UntilAsync(() => vm.Ended.IsCompleted);
-        Assert.Equal(Departure.Possible, await vm.Departed);
+        Assert.Equal(MigrationExit.Possible, await vm.Departed);
         var copy = CopyOn(target, source.Vm);
         await Bench.UntilAsync(() => target.Backend.Migration.IsCompleteAsync(copy).Result);
         await Bench.UntilAsync(() => target.Daemon.VirshAsync("domstate", source.Vm.Value).Result == "running");

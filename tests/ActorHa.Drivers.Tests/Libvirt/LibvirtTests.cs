@@ -17,7 +17,7 @@ public sealed class LibvirtTests
     public async Task The_exit_reason_is_the_first_that_libvirt_reports_for_this_run()
     {
         var (ends, vm) = (new DomainExitReasons(TimeSpan.FromMinutes(3)), new VmName("mail"));
-        void Hear(DomainEventKind kind, int detail) => ends.Hear(vm, new DomainEvent("mail", kind, detail));
+        void Hear(DomainEventKind kind, int detail) => ends.OnEvent(vm, new DomainEvent("mail", kind, detail));
         Hear(DomainEventKind.Stopped, 5);
         Assert.Null(await ends.WhyAsync(vm));
         Hear(DomainEventKind.Started, 0);
@@ -35,7 +35,7 @@ public sealed class LibvirtTests
     public async Task A_permit_exists_only_during_the_call_to_libvirt()
     {
         await using var bench = new LibvirtBench();
-        var permit = Path.Combine(bench.RuntimeDirectory, Permits.Folder, "libvirt", bench.Vm.Value);
+        var permit = Path.Combine(bench.RuntimeDirectory, StartPermitFiles.Folder, "libvirt", bench.Vm.Value);
         var seen = Path.Combine(bench.Daemon.Dir, "seen");
         var hook = Path.Combine(Directory.CreateDirectory(Path.Combine(bench.Daemon.Dir, "etc", "hooks")).FullName, "qemu");
         await File.WriteAllTextAsync(hook, $"#!/bin/sh\ncat >/dev/null\n[ \"$2\" != prepare ] || cp {permit} {seen}\n");

@@ -129,7 +129,7 @@ internal sealed class OwnLibvirtd : IAsyncDisposable
     private void Signal(int signal)
     {
         // unshare and setsid have become it.
-        if (Runs) Assert.Equal(0, Native.Kill(_process!.Id, signal));
+        if (Runs) Assert.Equal(0, LinuxNative.Kill(_process!.Id, signal));
     }
 
     public string Log() => File.Exists(Path.Combine(Dir, "libvirtd.log")) ? File.ReadAllText(Path.Combine(Dir, "libvirtd.log")) : "";
@@ -141,7 +141,7 @@ internal sealed class OwnLibvirtd : IAsyncDisposable
         foreach (var file in left)
         {
             var isNumber = int.TryParse(await File.ReadAllTextAsync(file), CultureInfo.InvariantCulture, out var pid);
-            if (isNumber && Qemu.Bench.Runs(pid)) _ = Native.Kill(pid, Kill);
+            if (isNumber && Qemu.Bench.Runs(pid)) _ = LinuxNative.Kill(pid, Kill);
         }
 
         await KillAsync();

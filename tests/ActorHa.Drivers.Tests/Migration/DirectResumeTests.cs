@@ -23,7 +23,7 @@ public sealed class DirectResumeTests
     {
         var (steps, served, session) = (new List<string>(), new TaskCompletionSource(), new MigrationSession());
         using var target = new MigrationTunnel();
-        target.ServeAgent = (line, closing) => DirectResume
+        target.ServeAgent = (line, closing) => DirectResumeProtocol
             .ServeAsync(line, () => Task.FromResult(Step("complete?") && isComplete), () => Task.FromResult(Step("resumed")), closing)
             .ContinueWith(_ => served.SetResult(), TaskScheduler.Default);
         var port = target.Receive(IPAddress.Loopback, session.OpenTunnel().Fingerprint, "unused");
@@ -31,7 +31,7 @@ public sealed class DirectResumeTests
         await line;
         if (isCancelled) session.Abort();
 
-        Assert.Equal(await DirectResume.AskAsync(line, () => session.GiveUp(() => Step("killed"))), session.HasLeft);
+        Assert.Equal(await DirectResumeProtocol.AskAsync(line, () => session.GiveUp(() => Step("killed"))), session.HasLeft);
         session.CloseTunnel();
         await served.Task.WaitAsync(TimeSpan.FromMinutes(1));
         return string.Join(' ', steps);

@@ -31,7 +31,7 @@ public sealed class ContainerTests
         var (ct, first) = Add(cluster);
         var pid = await StartAsync(cluster, first, ct);
         await first.DisposeAsync();
-        Bench.Kill(int.Parse(ProcessClaimer.Stat(pid)![1]));
+        Bench.Kill(int.Parse(ProxmoxProcessIdentifier.Stat(pid)![1]));
         await Bench.UntilAsync(() => cluster.Call(A, "pct", "status", ct.Id).Said == "status: stopped");
 
         var agent = cluster.Agent(A, [ct]);
@@ -97,7 +97,7 @@ public sealed class ContainerTests
     public async Task A_failure_from_before_the_last_run_is_not_the_answer_to_the_next_start()
     {
         int? init = null;
-        using var starts = new BackgroundStarts(1, _ => init);
+        using var starts = new BackgroundContainerStarts(1, _ => init);
         var order = Order((new("mail"), "101"));
         var first = new TaskCompletionSource<StartAnswer>();
         await starts.RunAsync(order, _ => first.Task, _ => "mounting", None);
@@ -114,7 +114,7 @@ public sealed class ContainerTests
     {
         var root = Directory.CreateTempSubdirectory("actorha-groups-");
         File.WriteAllText($"{root.CreateSubdirectory("lxc/101").FullName}/memory.stat", "anon 300\nfile 9000\nshmem 20\nanon_thp 100\n");
-        var groups = new ContainerGroups(root.FullName);
+        var groups = new ContainerCgroups(root.FullName);
         var (known, unknown) = (groups.MemoryOf("101"), groups.MemoryOf("102"));
         root.Delete(recursive: true);
         Assert.Equal((320, null), (known, unknown));
@@ -125,7 +125,7 @@ public sealed class ContainerTests
     [InlineData("ct102,bc:24:11:00:00:01", "wiki,bc:24:11:00:00:01", false)]
     [InlineData("ct102", "ct102,bc:24:11:00:00:01", false)]
     public void The_default_host_name_identifies_no_container(string one, string other, bool differ) =>
-        Assert.Equal(differ, Configuration.Proxmox.ProxmoxIdentity.Differ(one, other));
+        Assert.Equal(differ, Configuration.Proxmox.ProxmoxGuestIdentity.Differ(one, other));
 
     [NeedsFact(Needs, root: true)]
     public async Task A_container_is_not_released_while_its_unit_may_restart_or_a_control_group_has_a_process()
@@ -242,7 +242,7 @@ public sealed class ContainerTests
 
     [Fact]
     public void The_socket_of_lxc_monitord_is_the_one_that_Proxmox_uses() =>
-        Assert.Equal("\0lxc/ad055575fe28ddd5//var/lib/lxc", ContainerExits.SocketOf("/var/lib/lxc"));
+        Assert.Equal("\0lxc/ad055575fe28ddd5//var/lib/lxc", ContainerExitListener.SocketOf("/var/lib/lxc"));
 
     private static ((VmName Vm, string Id), HostHypervisor) Add(StandInCluster cluster, params string[] lines)
     {

@@ -10,10 +10,10 @@ public sealed class NodeNamesTests : IDisposable
 
     public void Dispose() => _nodes.Delete(recursive: true);
 
-    private NodeNames Of(params string[] nodes)
+    private ProxmoxNodeNames Of(params string[] nodes)
     {
         foreach (var node in nodes) _nodes.CreateSubdirectory(node);
-        return new NodeNames(_nodes.FullName);
+        return new ProxmoxNodeNames(_nodes.FullName);
     }
 
     [Theory]

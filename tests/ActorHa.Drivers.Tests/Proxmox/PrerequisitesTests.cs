@@ -33,11 +33,11 @@ public sealed class PrerequisitesTests : IDisposable
 
     private static readonly MemberName Self = new("hostb");
     private readonly string _root = Directory.CreateTempSubdirectory("ah-pve-").FullName;
-    private readonly ClusterFiles _files;
+    private readonly ProxmoxClusterFiles _files;
 
     public PrerequisitesTests()
     {
-        _files = new ClusterFiles($"{_root}/etc/pve", Self);
+        _files = new ProxmoxClusterFiles($"{_root}/etc/pve", Self);
         Write("/etc/pve/.vmlist", "{}");
         Write("/etc/pve/storage.cfg", Storages);
         Write("/etc/pve/actorha/hookscripts/101", "local:snippets/mine\n/var/lib/vz/snippets/mine\n");
@@ -61,7 +61,7 @@ public sealed class PrerequisitesTests : IDisposable
     public void A_configuration_with_the_same_version_is_read_again_only_after_a_restart_of_the_file_system()
     {
         Write("/etc/pve/.vmlist", """{"ids": {"101": {"node": "hostb", "type": "qemu", "version": 7}}}""");
-        var guests = new NodeGuests(_files, Self);
+        var guests = new ProxmoxNodeInventory(_files, Self);
         Assert.Equal(["mail", "mail", "blog"], new[] { Listed("mail", 100), Listed("lists", 100), Listed("blog", 200) });
 
         string Listed(string name, int started)
@@ -175,14 +175,14 @@ public sealed class PrerequisitesTests : IDisposable
             var storages = Damage(Storages);
             Write("/etc/pve/storage.cfg", storages);
             var file = new VmFile(new MemberName("hosta"), Damage(Vm));
-            Assert.All(new Prerequisites(_files, Self, _root).Missing("101", file), missing => Assert.NotEqual("", missing));
+            Assert.All(new ProxmoxPrerequisites(_files, Self, _root).Missing("101", file), missing => Assert.NotEqual("", missing));
             Assert.All(ProxmoxDisks.Exclusive(file).Names, name => Assert.NotEqual("", name));
             var unknown = file.AllDrives.Any(d => d is { IsWritable: true, Storage: { } name } && !storages.Contains(name));
             Assert.True(ProxmoxDisks.WhyLocal("101", file, _files).Length > 0 || !unknown);
             var corosync = Damage(Corosync);
             Assert.All(new CorosyncFile(corosync).Nodes, node => Assert.Contains(node.Name, corosync, StringComparison.Ordinal));
-            Assert.False(VmNetwork.IsEnabled(Damage("[RULES]\nenable: 1\n")));
-            Assert.False(VmNetwork.DisablesLearning(Damage("iface vmbr9 inet manual\n\tbridge-disable-mac-learning 1\n"), "vmbr7"));
+            Assert.False(ProxmoxVmNetwork.IsEnabled(Damage("[RULES]\nenable: 1\n")));
+            Assert.False(ProxmoxVmNetwork.DisablesLearning(Damage("iface vmbr9 inet manual\n\tbridge-disable-mac-learning 1\n"), "vmbr7"));
         }
     }
 
@@ -220,7 +220,7 @@ public sealed class PrerequisitesTests : IDisposable
         Assert.Equal(
             ["/dev/drbd/by-res/pm-0a1b2c3d/0", "/dev/shared/a", "/srv/ocfs/images", "/dev/drbd0"],
             ProxmoxDisks.OnDevices(file, _files.Storages()).Select(disk => disk.Path));
-        Assert.Equal([new("/mnt/pve/away"), new("/srv/own", false), new("/srv/b")], new Prerequisites(_files, Self, _root).Folders(file));
+        Assert.Equal([new("/mnt/pve/away"), new("/srv/own", false), new("/srv/b")], new ProxmoxPrerequisites(_files, Self, _root).Folders(file));
     }
 
     [Theory]
@@ -265,7 +265,7 @@ public sealed class PrerequisitesTests : IDisposable
 
     private static VmFile Read(params string[] lines) => new(new MemberName("hosta"), string.Join('\n', lines));
 
-    private List<string> Missing(params string[] lines) => [.. new Prerequisites(_files, Self, _root).Missing("101", Read(lines))];
+    private List<string> Missing(params string[] lines) => [.. new ProxmoxPrerequisites(_files, Self, _root).Missing("101", Read(lines))];
 
     private string WhyLocal(params string[] lines) => ProxmoxDisks.WhyLocal("101", Read(lines), _files);
 

@@ -21,7 +21,7 @@ public sealed class ProxmoxLiveMigrationTests
         await using var cluster = new StandInCluster();
         cluster.Write("storage.cfg", "nfs: nas\n\tpath /mnt/nas\n\nrbd: ceph\n\tpool vms\n\nlvmthin: thin\n\tvgname pve\n");
         cluster.Write("mapping/pci.cfg", "gpu\n\tlive-migration-capable 1\n\nnic\n\tdescription none\n");
-        var files = new ClusterFiles(cluster.NodeOf("hosta").Mount, new MemberName("hosta"));
+        var files = new ProxmoxClusterFiles(cluster.NodeOf("hosta").Mount, new MemberName("hosta"));
         (string Line, string? Obstacle)[] cases =
         [
             ("hostpci0: 03:00", "host device (hostpci0)"), ("hostpci1: mapping=nic", "host device (hostpci1)"),

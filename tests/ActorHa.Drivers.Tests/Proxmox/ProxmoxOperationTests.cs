@@ -104,7 +104,7 @@ public sealed class ProxmoxOperationTests
         var agent = cluster.Agent(Node, [vm]);
         var started = await StartAsync(agent, vm, 7);
         var pressed = agent.PressPowerButtonAsync(vm.Vm, None);
-        await Bench.UntilAsync(() => Hypervisors.Proxmox.PveTask.Now().Exists(w => w.Upid?.Type == "qmshutdown" && w.Upid.Vm == vm.Id));
+        await Bench.UntilAsync(() => Hypervisors.Proxmox.ProxmoxTaskProcess.Now().Exists(w => w.Upid?.Type == "qmshutdown" && w.Upid.Vm == vm.Id));
         Assert.Equal(new VmActivity { IsBusy = true }, await ActivityAsync(agent, vm.Vm, a => a.IsInert is not null));
         Bench.Kill(started.Pid);
         Assert.Null((await EndAsync(agent)).EndedBy);

@@ -21,7 +21,7 @@ public sealed class PveTaskTests
     [InlineData(false, "/usr/bin/perl", "/usr/sbin/qm", "terminal", "101")]
     [InlineData(false, "/usr/bin/perl", "/usr/sbin/qm", "cleanup", "102", "1", "0")]
     public void Every_task_on_a_vm_counts_except_its_consoles(bool counts, params string[] words) =>
-        Assert.Equal(counts, new PveTask(1, words).IsAbout("101", null));
+        Assert.Equal(counts, new ProxmoxTaskProcess(1, words).IsAbout("101", null));
 
     /// <summary>Whoever reads the arguments of a hung program hangs as well.</summary>
     [NeedsFact("sleep perl")]
@@ -33,8 +33,8 @@ public sealed class PveTaskTests
         {
             byte[]? Read(string path) =>
                 path == $"/proc/{hung.Id}/cmdline" ? throw new InvalidOperationException("it was asked") : ProcessTable.ReadFile(path);
-            SpinWait.SpinUntil(() => PveTask.Now().Exists(w => w.Pid == work.Id), TimeSpan.FromSeconds(30));
-            Assert.Contains(PveTask.OfPerl(Read), w => w.Pid == work.Id && w.IsAbout("101", null));
+            SpinWait.SpinUntil(() => ProxmoxTaskProcess.Now().Exists(w => w.Pid == work.Id), TimeSpan.FromSeconds(30));
+            Assert.Contains(ProxmoxTaskProcess.OfPerl(Read), w => w.Pid == work.Id && w.IsAbout("101", null));
         }
         finally
         {

@@ -152,7 +152,7 @@ public sealed class ReplicationTests : IAsyncLifetime
     public async Task A_containers_file_system_is_taken_over_migrated_and_kept_like_a_disk()
     {
         const string Root = "rootfs: tank:subvol-ID-disk-0";
-        _node.Kind = ProxmoxKind.Container;
+        _node.Kind = ProxmoxGuestKind.Container;
         File.Move(_node.At("tank/vm-ID-disk-1"), _node.At("tank/subvol-ID-disk-0"));
         _node.Configure("hosta", $"{Root}\nmp0: /srv/media,mp=/media,replicate=0");
         await RefusedAsync(TakeOver, "mp0 mounts /srv/media of the host");
@@ -174,7 +174,7 @@ public sealed class ReplicationTests : IAsyncLifetime
     [InlineData("cannot unmount '/tank/subvol-ID-disk-0': pool or dataset is busy", false)]
     public async Task A_container_is_taken_over_only_if_its_file_system_is_not_mounted(string error, bool isTaken)
     {
-        _node.Kind = ProxmoxKind.Container;
+        _node.Kind = ProxmoxGuestKind.Container;
         File.Move(_node.At("tank/vm-ID-disk-1"), _node.At("tank/subvol-ID-disk-0"));
         _node.Configure("hosta", "rootfs: tank:subvol-ID-disk-0");
         _node.Write("fails-unmount", error);

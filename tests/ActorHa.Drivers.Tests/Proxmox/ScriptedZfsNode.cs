@@ -62,7 +62,7 @@ internal sealed class ScriptedZfsNode
     /// <summary>The VM's number, which is nobody else's on this machine. Names and texts say ID for it.</summary>
     public string Id { get; } = $"{Random.Shared.Next(100_000, 99_999_999)}";
 
-    public ProxmoxKind Kind { get; set; } = ProxmoxKind.Vm;
+    public ProxmoxGuestKind Kind { get; set; } = ProxmoxGuestKind.Vm;
 
     /// <summary>How long a step waits for anything.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(60);
@@ -88,7 +88,7 @@ internal sealed class ScriptedZfsNode
         foreach (var node in (string[])["hosta", "hostb"])
         {
             var file = $"pve/nodes/{node}/{Kind.Folder}/ID.conf";
-            var disks = Kind == ProxmoxKind.Vm ? "scsi0: tank:vm-ID-disk-0,size=1G\nefidisk0: tank:base-9-disk-0/vm-ID-disk-1\n" : "";
+            var disks = Kind == ProxmoxGuestKind.Vm ? "scsi0: tank:vm-ID-disk-0,size=1G\nefidisk0: tank:base-9-disk-0/vm-ID-disk-1\n" : "";
             Write(file, $"{disks}{more}\n");
             if (node != home) File.Delete(At(file));
         }
@@ -135,7 +135,7 @@ internal sealed class ScriptedZfsNode
         var agent = new HostHypervisor(new HypervisorOptions
         {
             Qemu = new QemuOptions { Host = new("hostb"), RuntimeDirectory = At("vms"), UseScopes = false },
-            Proxmox = programs with { Directory = At("pve"), HostRoot = _root, RuntimeDirectory = At("run"), WritePatience = Timeout },
+            Proxmox = programs with { Directory = At("pve"), HostRoot = _root, RuntimeDirectory = At("run"), WriteTimeout = Timeout },
         });
         _agents.Add(agent);
         agent.Know(new Dictionary<MemberName, bool> { [new("hosta")] = false, [new("hostb")] = false });

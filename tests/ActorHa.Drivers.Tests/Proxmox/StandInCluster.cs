@@ -101,9 +101,9 @@ internal sealed class StandInCluster : IAsyncDisposable
         var options = new HypervisorOptions
         {
             Qemu = new QemuOptions { Host = MemberOf(name), RuntimeDirectory = Path.Combine(Dir, name, "vms"), UseScopes = false },
-            Proxmox = OptionsOf(name) with { Patience = TimeSpan.FromSeconds(patience), WritePatience = TimeSpan.FromSeconds(patience) },
+            Proxmox = OptionsOf(name) with { CallTimeout = TimeSpan.FromSeconds(patience), WriteTimeout = TimeSpan.FromSeconds(patience) },
             IsShuttingDown = () => IsShuttingDown(),
-            Say = what =>
+            Log = what =>
             {
                 lock (_said) _said.Add(what);
             },
@@ -146,14 +146,14 @@ internal sealed class StandInCluster : IAsyncDisposable
     public async Task StallFilesAsync(string name, Func<Task> meanwhile)
     {
         const int sigCont = 18, sigStop = 19;
-        Assert.Equal(0, Native.Kill(_nodes[name].Id, sigStop));
+        Assert.Equal(0, LinuxNative.Kill(_nodes[name].Id, sigStop));
         try
         {
             await meanwhile();
         }
         finally
         {
-            Assert.Equal(0, Native.Kill(_nodes[name].Id, sigCont));
+            Assert.Equal(0, LinuxNative.Kill(_nodes[name].Id, sigCont));
         }
     }
 
@@ -179,7 +179,7 @@ internal sealed class StandInCluster : IAsyncDisposable
     public void OwnHook(string node, (VmName Vm, string Id) vm, string actorha = "exit 0")
     {
         var list = Path.Combine(Dir, "list");
-        new ManagedList(list).Write([new ManagedVm("proxmox", vm.Id, vm.Vm.Value, "", node)], _ => true);
+        new ManagedVmList(list).Write([new ManagedVm("proxmox", vm.Id, vm.Vm.Value, "", node)], _ => true);
         var permits = Path.Combine(Dir, node, "vms", StartPermits.Folder);
         Hook("actorha-hook", HookScript.Text(new HookSettings("proxmox", list, permits, "/nowhere", ["sh", "-c", actorha, "actorha"])));
     }

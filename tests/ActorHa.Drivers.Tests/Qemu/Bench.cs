@@ -27,7 +27,7 @@ internal sealed class Bench : IAsyncDisposable
     /// The kernel's own calls, waited for as long as tests may take: a process of another test that gets no processor while its memory is
     /// locked holds back a search for seconds.
     /// </summary>
-    public static KernelCalls Kernel { get; } = new() { SearchPatience = Generous };
+    public static KernelCalls Kernel { get; } = new() { SearchTimeout = Generous };
 
     public HostHypervisor Driver(string binary = "qemu-system-x86_64", double patience = 30) => Driver(Kernel, binary, patience);
 
@@ -46,9 +46,9 @@ internal sealed class Bench : IAsyncDisposable
                 RuntimeDirectory = Path.Combine(Dir, "run"),
                 Binary = binary,
                 UseScopes = scopes,
-                StartPatience = TimeSpan.FromSeconds(patience),
+                StartTimeout = TimeSpan.FromSeconds(patience),
             },
-            KillPatience = TimeSpan.FromSeconds(killPatience),
+            KillTimeout = TimeSpan.FromSeconds(killPatience),
         };
         var driver = new HostHypervisor(options, BackendRegistry.Make(options), kernel);
         _drivers.Add(driver);
@@ -100,7 +100,7 @@ internal sealed class Bench : IAsyncDisposable
 
     public static bool Runs(int pid) => new ProcessTable(ProcessTable.ReadFile, "/nowhere", []).Look(pid) is not null;
 
-    public static void Kill(int pid) => Assert.Equal(0, Native.Kill(pid, 9));
+    public static void Kill(int pid) => Assert.Equal(0, LinuxNative.Kill(pid, 9));
 
     public async ValueTask DisposeAsync()
     {

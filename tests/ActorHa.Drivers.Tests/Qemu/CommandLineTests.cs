@@ -8,24 +8,24 @@ namespace ActorHa.Drivers.Tests.Qemu;
 
 public class CommandLineTests
 {
-    private static readonly StartPlan Plan = new(new VmName("mail"), new Epoch(42), new MemberName("hostA"), "/run/a,b/mail");
+    private static readonly QemuStartPlan Plan = new(new VmName("mail"), new Epoch(42), new MemberName("hostA"), "/run/a,b/mail");
 
     [Fact]
     public void The_marks_in_a_vms_arguments_are_read_back_from_the_process_table()
     {
-        var arguments = CommandLine.Build(
+        var arguments = QemuCommandLine.Build(
             Plan, """["-drive","file=/srv/{vm},,1.raw,if=virtio","-append","ah.host={host} ah.epoch={epoch}","-serial","file:{run}/s"]""");
         Assert.Contains("ah.host=hostA ah.epoch=42", arguments);
         Assert.Contains("file:/run/a,b/mail/s", arguments);
 
-        var read = Arguments.Read(123, ["/usr/bin/qemu-system-x86_64", .. arguments])!;
+        var read = QemuProcessArguments.Read(123, ["/usr/bin/qemu-system-x86_64", .. arguments])!;
         Assert.Equal((new VmName("mail"), new Epoch(42), 123, "/run/a,b/mail/qmp.sock"), (read.Vm, read.Epoch, read.Pid, read.QmpSocket));
         Assert.Equal(["/srv/mail,1.raw"], read.Images);
     }
 
     [Fact]
     public void A_marked_process_counts_before_systemd_run_has_executed_qemu() =>
-        Assert.Equal(new Epoch(42), Arguments.Read(1, ["systemd-run", "--scope", "--", "qemu", .. CommandLine.Build(Plan, "[]")])!.Epoch);
+        Assert.Equal(new Epoch(42), QemuProcessArguments.Read(1, ["systemd-run", "--scope", "--", "qemu", .. QemuCommandLine.Build(Plan, "[]")])!.Epoch);
 
     [Theory]
     [InlineData("kvm", "-id 100 -name mail,debug-threads=on -m 64", "mail")]
@@ -34,7 +34,7 @@ public class CommandLineTests
     [InlineData("vi", "-name guest=mail -S", null)]
     public void Foreign_processes_are_known_by_program_and_name(string program, string arguments, string? vm)
     {
-        var read = Arguments.Read(1, [program, .. arguments.Split(' ')]);
+        var read = QemuProcessArguments.Read(1, [program, .. arguments.Split(' ')]);
         Assert.Equal(vm, read?.Vm.Value);
         Assert.Null(read?.Epoch);
         Assert.Null(read?.QmpSocket);
@@ -44,7 +44,7 @@ public class CommandLineTests
     public void Images_are_found_in_json_arguments_too()
     {
         const string disk = """{"driver":"raw","file":{"driver":"host_device","filename":"/dev/vg/x"}}""";
-        var read = Arguments.Read(1, ["kvm", "-name", "x", "-blockdev", disk])!;
+        var read = QemuProcessArguments.Read(1, ["kvm", "-name", "x", "-blockdev", disk])!;
         Assert.Equal(["/dev/vg/x"], read.Images);
     }
 
@@ -57,7 +57,7 @@ public class CommandLineTests
     [InlineData("""["--daemonize"]""")]
     [InlineData("""["-pidfile","x"]""")]
     public void A_definition_that_cannot_work_is_refused(string definition) =>
-        Assert.Throws<FormatException>(() => CommandLine.Build(Plan, definition));
+        Assert.Throws<FormatException>(() => QemuCommandLine.Build(Plan, definition));
 
     [Fact]
     public void Every_definition_of_the_example_can_be_started()
@@ -66,7 +66,7 @@ public class CommandLineTests
         Assert.Equal(6, config.Vms.Count);
         foreach (var (name, vm) in config.Vms)
             Assert.Contains(
-                "none", CommandLine.Build(Plan with { Vm = name }, vm.Definition).SkipWhile(a => a != "-display").Skip(1).Take(1));
+                "none", QemuCommandLine.Build(Plan with { Vm = name }, vm.Definition).SkipWhile(a => a != "-display").Skip(1).Take(1));
     }
 
     [Theory]
@@ -77,5 +77,5 @@ public class CommandLineTests
     [InlineData("a b", false)]
     [InlineData("a,b", false)]
     public void A_vms_name_must_serve_as_a_file_name(string name, bool usable) =>
-        Assert.Equal(usable, HostHypervisor.IsUsable(new VmName(name)));
+        Assert.Equal(usable, HostHypervisor.IsValidVmName(new VmName(name)));
 }

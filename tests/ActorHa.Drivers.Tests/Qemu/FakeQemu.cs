@@ -101,9 +101,9 @@ internal static class FakeQemu
     /// <summary>Executes it as a driver would that dies at once, and returns its pid.</summary>
     public static int Execute(Bench bench, params string[] arguments)
     {
-        var plan = new StartPlan(bench.Vm, new Epoch(5), new MemberName("hostA"), Path.Combine(bench.Dir, "run", bench.Vm.Value));
+        var plan = new QemuStartPlan(bench.Vm, new Epoch(5), new MemberName("hostA"), Path.Combine(bench.Dir, "run", bench.Vm.Value));
         Directory.CreateDirectory(plan.Directory);
-        return Spawn.Start(Install(bench), CommandLine.Build(plan, Bench.Definition(arguments)), plan.Log);
+        return DetachedProcess.Start(Install(bench), QemuCommandLine.Build(plan, Bench.Definition(arguments)), plan.Log);
     }
 
     /// <summary>Waits until its main thread is dead and it has no arguments any more.</summary>

@@ -79,7 +79,7 @@ public sealed class InventoryTests
     {
         using var gate = new SemaphoreSlim(0);
         var backend = new Slow(gate);
-        var files = new HypervisorGuests(backend);
+        var files = new GuestListCache(backend);
         Assert.Null(await files.AskAsync([]));
         gate.Release();
         await Bench.UntilAsync(() => files.AskAsync([]).Result is not null);

@@ -36,10 +36,10 @@ public sealed class MigrationTests
     [InlineData("STOP", "running", true)]
     public void Events_count_more_than_a_status_that_is_handled_after_them(string events, string status, bool mayHaveMoved)
     {
-        var signs = new MigrationSigns();
+        var signs = new QmpMigrationDetector();
         var asked = signs.Resumes;
-        foreach (var name in events.Split(' ')) signs.HearEvent(name, default);
-        signs.HearStatus(status, asked);
+        foreach (var name in events.Split(' ')) signs.OnEvent(name, default);
+        signs.OnStatus(status, asked);
         Assert.Equal(mayHaveMoved, signs.MayHaveMoved);
     }
 

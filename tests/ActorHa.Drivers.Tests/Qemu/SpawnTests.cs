@@ -14,7 +14,7 @@ public sealed class SpawnTests
     {
         Environment.SetEnvironmentVariable("ACTORHA_SPAWN_TEST_PASSWORD", "secret");
         var log = Path.Combine(Directory.CreateTempSubdirectory("ah-spawn-").FullName, "log");
-        Spawn.Start("/usr/bin/env", [], log);
+        DetachedProcess.Start("/usr/bin/env", [], log);
         await Eventually.True(() => File.ReadAllText(log).Contains("PATH=", StringComparison.Ordinal), "it has told its environment");
         Assert.DoesNotContain("ACTORHA_SPAWN_TEST_PASSWORD", await File.ReadAllTextAsync(log), StringComparison.Ordinal);
         Directory.Delete(Path.GetDirectoryName(log)!, recursive: true);

@@ -207,7 +207,7 @@ public class StuckTests
                     storage.Wait(Generous + Generous);
                     return [];
                 },
-                ListPatience = TimeSpan.FromSeconds(0.2),
+                ListTimeout = TimeSpan.FromSeconds(0.2),
             },
             FakeQemu.Install(bench));
         var started = await driver.StartAsync(bench.Order(), None);
@@ -340,7 +340,7 @@ public class StuckTests
                 if (path == $"/proc/{stuck()}/cmdline") lets.Wait(Generous + Generous);
                 return ProcessTable.ReadFile(path);
             },
-            SearchPatience = TimeSpan.FromSeconds(4),
+            SearchTimeout = TimeSpan.FromSeconds(4),
         },
         FakeQemu.Install(bench));
 
@@ -408,7 +408,7 @@ public class StuckTests
             {
                 Spawn = (program, arguments, log) =>
                 {
-                    var pid = Spawn.Start(program, arguments, log);
+                    var pid = DetachedProcess.Start(program, arguments, log);
                     Bench.UntilAsync(() => driver.FindAsync(None).Result.Contains(new FoundVm(bench.Vm, new Epoch(7), pid))).Wait();
                     return pid;
                 },

@@ -55,7 +55,7 @@ public sealed class FolderTests
     public void The_folders_of_a_vm_are_read_from_its_definition()
     {
         var domain = XElement.Parse("<domain><devices><filesystem><source dir='/srv/in'/></filesystem></devices></domain>");
-        Assert.Equal([new("/srv/in")], DomainNeeds.Folders(domain));
-        Assert.Equal([new("/srv/in")], QemuNeeds.Folders(["-virtfs", "local,path=/srv/in,mount_tag=in", "-tpmdev", "path=/dev/tpm0"]));
+        Assert.Equal([new("/srv/in")], DomainPrerequisites.Folders(domain));
+        Assert.Equal([new("/srv/in")], QemuPrerequisites.Folders(["-virtfs", "local,path=/srv/in,mount_tag=in", "-tpmdev", "path=/dev/tpm0"]));
     }
 }

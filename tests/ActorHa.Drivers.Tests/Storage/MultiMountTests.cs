@@ -41,10 +41,10 @@ public sealed class MultiMountTests : IDisposable
         Assert.False(_storage.Evict(fenced, Parts, new(), () => true));
         Assert.False(_storage.Evict(fenced, Parts, Clears, () => false));
         Assert.False(_storage.Evict(fenced with { Id = "fluttershy" }, Parts, Clears, () => true));
-        Assert.Equal("applejack", MmpBlock.Read(_image)!.MountedBy);
+        Assert.Equal("applejack", MultiMountProtectionBlock.Read(_image)!.MountedBy);
 
         Assert.True(_storage.Evict(fenced, Parts, Clears, () => true));
-        Assert.Null(MmpBlock.Read(_image)!.MountedBy);
+        Assert.Null(MultiMountProtectionBlock.Read(_image)!.MountedBy);
     }
 
     [NeedsFact(Needs)]
@@ -57,7 +57,7 @@ public sealed class MultiMountTests : IDisposable
             var bytes = whole[..random.Next(2048, whole.Length / 4)];
             random.NextBytes(bytes.AsSpan(1024 + fields[round % fields.Length], 1 + random.Next(4)));
             File.WriteAllBytes(_image, bytes);
-            Assert.InRange(MmpBlock.Read(_image)?.Wait.TotalSeconds ?? 0, 0, 720);
+            Assert.InRange(MultiMountProtectionBlock.Read(_image)?.Wait.TotalSeconds ?? 0, 0, 720);
         }
     }
 

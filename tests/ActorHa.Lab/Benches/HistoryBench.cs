@@ -49,7 +49,7 @@ public sealed partial class HistoryBench : IAsyncDisposable
         _etcd = Start("etcd", "etcd", $"--data-dir={_folder}/etcd", $"--listen-client-urls={Etcd}", $"--advertise-client-urls={Etcd}",
             $"--listen-peer-urls={EtcdPeer}", $"--initial-advertise-peer-urls={EtcdPeer}", $"--initial-cluster=default={EtcdPeer}",
             "--unsafe-no-fsync", "--log-level=error", "--snapshot-count=5000");
-        await using var members = new EtcdMembers(new EtcdOptions { Members = [new EtcdEndpoint(new("witness"), new Uri(Etcd))] });
+        await using var members = new EtcdConnections(new EtcdOptions { Members = [new EtcdEndpoint(new("witness"), new Uri(Etcd))] });
         await using var journal = new EtcdJournalStore(members, "bench");
         Bench.Progress($"{entries} entries are written");
         await new YearsOfEntries(journal, entries).WriteAsync(n => { if (n % 10_000 == 0) Bench.Progress($"{n}"); });

@@ -10,7 +10,7 @@ namespace ActorHa.Lab.Benches;
 /// Runs on the witness, and appends entries in its name that change nothing. An agent writes at most 40 in a second. The checkpoints are
 /// left to the hosts' agents, and it waits for each one that is due.
 /// </summary>
-internal sealed class JournalFiller(EtcdMembers etcd, MemberSettings settings, EtcdJournalStore journal)
+internal sealed class JournalFiller(EtcdConnections etcd, MemberSettings settings, EtcdJournalStore journal)
 {
     private const int AtOnce = 100;
     private static readonly int Interval = new JournalGrowth().MaxEntries;
@@ -32,7 +32,7 @@ internal sealed class JournalFiller(EtcdMembers etcd, MemberSettings settings, E
     {
         var settings = MemberSettingsReader.Load(memberFile).Settings!;
         var tls = settings.Etcd.Tls is { } t ? new Drivers.Journal.Etcd.EtcdTls(t.CaFile, t.CertificateFile, t.KeyFile) : null;
-        await using var etcd = new EtcdMembers(new EtcdOptions { Members = [new(settings.Name, settings.Etcd.Endpoint)], Tls = tls });
+        await using var etcd = new EtcdConnections(new EtcdOptions { Members = [new(settings.Name, settings.Etcd.Endpoint)], Tls = tls });
         var filler = new JournalFiller(etcd, settings, new EtcdJournalStore(etcd, settings.Cluster));
         await filler.ReadAsync();
         await filler.FillAsync(until ?? filler.NextCheckpoint - 20);
@@ -51,7 +51,7 @@ internal sealed class JournalFiller(EtcdMembers etcd, MemberSettings settings, E
     private static JournalKeys KeysOf(MemberSettings settings)
     {
         var keys = new JournalKeys();
-        keys.Load(new Setup.SetupFiles(Hooks.Host.This), settings);
+        keys.Load(new Setup.SetupFiles(Hooks.LocalMachine.This), settings);
         return keys;
     }
 
@@ -81,7 +81,7 @@ internal sealed class JournalFiller(EtcdMembers etcd, MemberSettings settings, E
     private async Task AppendAsync(long count)
     {
         var (state, head) = (_reader.State, _reader.Head);
-        var keys = new EtcdTxns(settings.Cluster);
+        var keys = new EtcdTransactions(settings.Cluster);
         var appends = Enumerable.Range(0, (int)Math.Max(count, 0)).Select(_ =>
         {
             Event[] events = [new HostReleased(new("rainbowdash"), "bench")];

@@ -95,7 +95,7 @@ internal static class MemberFaults
             s.AtTheEnd(() =>
             {
                 s.World.CanSleep.Remove(host.Name);
-                host.Tell(new SleepSaid(""));
+                host.Tell(new SleepAbilityReported(""));
             });
     });
 

@@ -44,7 +44,7 @@ public sealed class DatagramTests(ShippedSite site, ITestOutputHelper output) : 
 
     private static byte[] Beat(byte[] key, BootId boot, long sequence)
     {
-        var beat = new Beat { Sender = WireName.Of(new MemberName("applejack")), Boot = WireIds.Of(boot), Incarnation = new Incarnation(1), Sequence = sequence, MindAgeMs = 1 };
+        var beat = new Beat { Sender = WireName.Of(new MemberName("applejack")), Boot = WireIds.Of(boot), Incarnation = new Incarnation(1), Sequence = sequence, DecisionLoopAgeMs = 1 };
         var buffer = new byte[BeatCodec.MaxLength];
         return buffer[..new BeatCodec(Cluster, key).Encode(beat, buffer)];
     }

@@ -39,7 +39,7 @@ public sealed class SurvivorDiesTests(MortalSite site, ITestOutputHelper output)
         Site.DieAt("rainbowdash", step);
         var fault = await lose();
         await RecoveredAsync(fault);
-        Assert.False(File.Exists(Site.DeathWish("rainbowdash")), $"rainbowdash's agent never came to {step}");
+        Assert.False(File.Exists(Site.CrashInjector("rainbowdash")), $"rainbowdash's agent never came to {step}");
         await UntilAsync("rainbowdash's next run", async () => (await EventsAsync("witness")).Any(e => e is { Name: "AgentStarted", Host: "rainbowdash" }));
         await FencedOnceAsync();
         // One process each, whichever run of the agent started it.

@@ -150,14 +150,14 @@ public sealed class MortalSite : SiteUnderTest
 {
     protected override string Agent => Path.Combine(AppContext.BaseDirectory, "actorha-faulty-agent.dll");
 
-    /// <summary>The file of <see cref="FaultyAgent.DeathWish"/> on a host; gone when the agent has died.</summary>
-    public string DeathWish(string host) => Path.Combine(Paths.Disk(host), "actorha", FaultyAgent.DeathWish.FileName);
+    /// <summary>The file of <see cref="FaultyAgent.CrashInjector"/> on a host; gone when the agent has died.</summary>
+    public string CrashInjector(string host) => Path.Combine(Paths.Disk(host), "actorha", FaultyAgent.CrashInjector.FileName);
 
     /// <summary>The agent of the host shall die at its next such step.</summary>
     public void DieAt(string host, string step)
     {
-        var beside = DeathWish(host) + ".new";
+        var beside = CrashInjector(host) + ".new";
         File.WriteAllText(beside, step);
-        File.Move(beside, DeathWish(host), overwrite: true);
+        File.Move(beside, CrashInjector(host), overwrite: true);
     }
 }

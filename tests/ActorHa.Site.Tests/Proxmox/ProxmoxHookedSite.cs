@@ -48,7 +48,7 @@ public class ProxmoxHookedSite : ProxmoxSite
         var described = base.Describe(site);
         foreach (var host in Hosts)
         {
-            var list = ManagedList.FolderIn(Path.Combine(Paths.Disk(host), "actorha"));
+            var list = ManagedVmList.FolderIn(Path.Combine(Paths.Disk(host), "actorha"));
             var settings = new HookSettings("proxmox", list, $"/run/actorha/vms/{StartPermits.Folder}", "/run/actorha/agent.sock", Actorha);
             var hook = Path.Combine(Node(host).Snippets, "actorha-hook");
             File.WriteAllText(hook, HookScript.Text(settings));

@@ -126,7 +126,7 @@ public sealed class ObserveLibvirtTests(ObservedLibvirtSite site, ITestOutputHel
     protected override Task AfterGivingBackAsync()
     {
         foreach (var host in new[] { Here, There })
-            Assert.Equal(0, Hooks.ManagedList.Count(Hooks.ManagedList.FolderIn(Path.Combine(Site.Paths.Disk(host), "actorha")), "libvirt"));
+            Assert.Equal(0, Hooks.ManagedVmList.Count(Hooks.ManagedVmList.FolderIn(Path.Combine(Site.Paths.Disk(host), "actorha")), "libvirt"));
         Assert.DoesNotContain(Site.Files().Values, text => text.Contains("actorha:definition"));
         return Task.CompletedTask;
     }

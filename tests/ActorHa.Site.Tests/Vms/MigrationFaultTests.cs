@@ -36,7 +36,7 @@ public sealed class MigrationFaultTests(MortalSite site, ITestOutputHelper outpu
         var began = LabClock.Now;
         Site.DieAt("rainbowdash", $"freeze-{when}-append:VmHandedOver");
         await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Move, "rainbowdash", "test") { Live = true });
-        await UntilAsync("the hand-over", () => Task.FromResult(!File.Exists(Site.DeathWish("rainbowdash"))));
+        await UntilAsync("the hand-over", () => Task.FromResult(!File.Exists(Site.CrashInjector("rainbowdash"))));
         Say((what == "power" ? await Lab.PowerOffAsync(host) : await Lab.KillAsync(host, what)).Text);
         if (host != "rainbowdash" || what == "vm:mail") await Lab.ResumeAsync("rainbowdash", "agent");
 

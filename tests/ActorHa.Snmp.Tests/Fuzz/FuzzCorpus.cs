@@ -39,7 +39,7 @@ internal static class FuzzCorpus
     }
 
     private static byte[] Sealed(UsmUser user, EngineMoment now, Pdu pdu) =>
-        Sealing.Seal(user, now, user.Level, true, 5, 65507, new ScopedPdu(now.Engine.Octets.ToArray(), "", pdu));
+        UsmMessageProtection.Seal(user, now, user.Level, true, 5, 65507, new ScopedPdu(now.Engine.Octets.ToArray(), "", pdu));
 
     private static byte[] Open(Community community, Pdu pdu) => new CommunityMessage(community.Version, community.Octets, pdu, null).Encode();
 }

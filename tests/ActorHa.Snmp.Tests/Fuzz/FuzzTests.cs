@@ -58,8 +58,8 @@ public sealed class FuzzTests
         private readonly TrapSession traps;
         private readonly UsmSession manager = new(FuzzCorpus.Aes, TimeProvider.System);
         private readonly CommunitySession looking = new(FuzzCorpus.Looking);
-        private readonly Question question = new(PduType.Get, [VarBind.Asking(OneNumber.Name)], null);
-        private readonly Question plain = new(PduType.Get, [VarBind.Asking(OneNumber.Name)], null);
+        private readonly PendingSnmpRequest question = new(PduType.Get, [VarBind.Asking(OneNumber.Name)], null);
+        private readonly PendingSnmpRequest plain = new(PduType.Get, [VarBind.Asking(OneNumber.Name)], null);
         private readonly (EngineId? Engine, int? Boots, int Back, int Steps, int Outstanding, bool Sent, EngineClock? Candidate, int Clocks, int Keys, int Sets) before;
 
         public Bench()
@@ -70,7 +70,7 @@ public sealed class FuzzTests
             // A password becomes a key once, by way of a megabyte: not what a datagram costs.
             foreach (var user in Users) user.KeysFor(Recorded.Engine);
             // The manager has found the agent, and asks once more.
-            while (manager.Hear(question, agent.Answer(manager.Build(question))!) is Heard.AskAgain)
+            while (manager.Hear(question, agent.Answer(manager.Build(question))!) is DatagramOutcome.AskAgain)
             {
             }
             manager.Build(question);
@@ -93,8 +93,8 @@ public sealed class FuzzTests
             V3Message.TryDecodeScoped(datagram, out _, out _);
             allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
 
-            if (heard is not Heard.Dropped) return $"the manager heard {heard}";
-            if (heardOpen is not Heard.Dropped) return $"the v2c manager heard {heardOpen}";
+            if (heard is not DatagramOutcome.Dropped) return $"the manager heard {heard}";
+            if (heardOpen is not DatagramOutcome.Dropped) return $"the v2c manager heard {heardOpen}";
             if (trap.What is { Authenticated: true } told) return $"the receiver believed {told}";
             // The least varbind has 7 octets and becomes some objects, by each of the readers, and once more in an answer.
             if (allocated > 200_000 + (400L * datagram.Length)) return $"{datagram.Length} octets took {allocated} octets of memory";

@@ -46,7 +46,7 @@ internal sealed class AuditCopies(WorldModel world, string disk)
     {
         var (s, now) = (world.Journal.State, world.Time.Now);
         // After a divergence a person decides. A guest without permission may be refused.
-        var mayWait = Replicas.Of(s, disk) is { Peer: PeerCopy.Diverged } || !s.Owns(host.Name, process.Vm) || !s.Vm(process.Vm).Active;
+        var mayWait = DrbdCopies.Of(s, disk) is { Peer: PeerCopy.Diverged } || !s.Owns(host.Name, process.Vm) || !s.Vm(process.Vm).Active;
         if (mayWait || !IsWatched(host, process)) return;
         _suspended = (now - _suspended.Until > TimeSpan.FromSeconds(1) ? now : _suspended.Since, now);
         if (now - _suspended.Since > AllowedWithin)

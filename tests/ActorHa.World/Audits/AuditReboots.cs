@@ -198,7 +198,7 @@ public sealed partial class Audit
         if (world.Member(host).Hypervisor.ProcessOf(vm) is not { } process || _onlyCopies.GetValueOrDefault(vm) != process.Guest) return;
         if (!process.Guest.IsExecuting || HasOldOrUsedDisks(process) || !MayHave(s, host, vm)) return;
         if (s.Config.Hosts.Keys.Any(MayRunItToo)) return;
-        if (!NewestData.Of(s, vm, host).IsYes && !Replicas.HasDiverged(s, vm, host)) return;
+        if (!NewestData.Of(s, vm, host).IsYes && !DrbdCopies.HasDiverged(s, vm, host)) return;
         // It has appeared between the agent's last search and the entry.
         if (world.Time.Now - process.Guest.StartedAt < TimeSpan.FromMilliseconds(20)) return;
         Breach("I9", $"{host} stops the only copy of {vm}, which a person has started");

@@ -145,7 +145,7 @@ public sealed class SimChassis(WorldModel world)
     }
 
     /// <summary>Forces a slot off, under a stamp.</summary>
-    internal void Set(SimMember by, SimMachine target, ChassisStamp? stamp, Action<SetDone> told)
+    internal void Set(SimMember by, SimMachine target, ChassisStamp? stamp, Action<PowerCommandEnded> told)
     {
         if (stamp is null) { Later(by, TimeSpan.Zero, () => told(new(true, true, "not sent: the chassis has not been heard yet"))); return; }
         // A frozen executor's stamp is old when it wakes; the driver does not send it.
@@ -184,7 +184,7 @@ public sealed class SimChassis(WorldModel world)
     internal bool IsAboutToStrike(SimMachine machine) => _strikes.TryGetValue(machine, out var at) && at > world.Time.Now;
 
     /// <summary>Switches a slot on.</summary>
-    internal void On(SimMember by, SimMachine target, Action<SetDone> told)
+    internal void On(SimMember by, SimMachine target, Action<PowerCommandEnded> told)
     {
         if (!Hears(by, target)) { Later(by, Patience, () => told(new(false, false, "no answer"))); return; }
         world.Time.After(TimeSpan.FromMilliseconds(5), () => Slot(target).PowerOn());

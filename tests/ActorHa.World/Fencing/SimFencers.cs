@@ -66,7 +66,7 @@ internal sealed class SimFencers(WorldModel world, SimMember member)
             if (_fencers.TryGetValue(host, out var box)) box.Measured(world.Chassis.SlowAgent);
             if (_state.Host(host).Macs is [var mac, ..]) world.Chassis.Check(member, world.Member(host).Machine, mac, (ready, wrong, detail) =>
                 // A moment after it learned what it looks for, as all that is sent from one actor to another.
-                member.Tell(new ProtectionSaid(host, new Protection(ready, wrong, print, detail, member.Machine.Now + new TimeSpan(1)))));
+                member.Tell(new ProtectionReported(host, new Protection(ready, wrong, print, detail, member.Machine.Now + new TimeSpan(1)))));
         }
     }
 }
@@ -90,7 +90,7 @@ internal sealed class FenceBox(WorldModel world, SimMember member, SimMember tar
         {
             switch (effect)
             {
-                case SayFence s: member.Tell(new FencerSaid(target.Name, s.Report)); break;
+                case ReportFence s: member.Tell(new FenceProgressReported(target.Name, s.Report)); break;
                 case WakeFencer w: member.PostLater(w.After, this, Tick); break;
                 case ReadPower: Read(null); break;
                 case SendPowerOff s:

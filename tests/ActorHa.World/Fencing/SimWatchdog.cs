@@ -195,6 +195,6 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     {
         if (report == _said) return;
         _said = report;
-        member.Tell(new WatchdogSaid(report));
+        member.Tell(new WatchdogReported(report));
     }
 }

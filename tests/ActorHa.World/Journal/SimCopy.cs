@@ -54,10 +54,10 @@ public sealed class SimCopy(WorldModel world, SimMember member)
         state = state with { Index = newest.Head.Index };
         // The entries in between may have cancelled each other out.
         _isWrong = _isWrong && !JournalCodec.Encode(state).AsSpan().SequenceEqual(newest.State);
-        member.PostLater(Latest * dice.NextDouble(), member, new StateCopied(newest.Head, state));
+        member.PostLater(Latest * dice.NextDouble(), member, new SnapshotOffered(newest.Head, state));
     }
 
-    internal void Judged(CopyJudged judged)
+    internal void Judged(SnapshotJudged judged)
     {
         if (judged.Believed) Believed++;
         else Refused++;

@@ -260,14 +260,14 @@ public sealed class SimJournal(WorldModel world)
     }
 
     /// <summary>Writes the pulse key.</summary>
-    internal void Pulse(SimMember member, SendPulse pulse) => Call(member, life =>
+    internal void Pulse(SimMember member, SendQuorumProbe pulse) => Call(member, life =>
     {
         var (sync, serves) = (Sync(), Serves(member) && !_losesWrites[member.Number]);
         var isRefused = serves && Room.IsFull;
         var ok = serves && !isRefused && sync <= Patience;
         if (ok) _pulses = _pulses.SetItem(pulse.As, $"{pulse.Sent.Ticks}");
         var answered = ok ? world.Latency() + sync : NoAnswer;
-        member.PostLater(life, isRefused ? world.Latency() : answered, member, new PulseSettled(pulse.Sent, ok, "", Head)
+        member.PostLater(life, isRefused ? world.Latency() : answered, member, new QuorumProbeSettled(pulse.Sent, ok, "", Head)
         {
             Pulses = _pulses,
             Full = isRefused,

@@ -12,7 +12,7 @@ public sealed partial class SimMember : ILetterBox
     private readonly WorldModel _world;
     private readonly Mail _letters;
     private readonly Dictionary<long, Action<AnswerCommand>> _asked = [];
-    private static readonly MindTick Tick = new();
+    private static readonly DecisionTick Tick = new();
     private SimTimer? _turn;
     private bool _draining;
     private bool _unwell;
@@ -280,10 +280,10 @@ public sealed partial class SimMember : ILetterBox
     {
         if (Mind is null || MindStuck) return;
         var life = Life;
-        var rests = message is MindTick && _world.Cadence.Mind is null;
+        var rests = message is DecisionTick && _world.Cadence.Mind is null;
         if (rests && Mind.NextTurn > Machine.Now && Waited <= View.TooLate) { _turn!.Set(Mind.NextTurn.Value - Machine.Now); return; }
         if (message is AppendSettled { Fate: AppendFate.Committed }) _world.Audit.Acknowledged(this);
-        if (message is PulseSettled { Accepted: true, Sent: var sent }) _world.Audit.Accepted(this, sent);
+        if (message is QuorumProbeSettled { Accepted: true, Sent: var sent }) _world.Audit.Accepted(this, sent);
         IReadOnlyList<QuorumEffect> effects;
         try
         {
@@ -321,7 +321,7 @@ public sealed partial class SimMember : ILetterBox
                     _world.OnStep is null ? "" : JournalCodec.Decode(a.Bytes.Span).Command,
                     () => Journal.Append(this, a));
                 break;
-            case SendPulse p: Journal.Pulse(this, p); break;
+            case SendQuorumProbe p: Journal.Pulse(this, p); break;
             case StateChanged c:
                 // The highest, on its own disk.
                 if (!(c.Head.Position < Seen?.Position)) Seen = c.Head;
@@ -332,7 +332,7 @@ public sealed partial class SimMember : ILetterBox
                 Supervisors.Know(c.State);
                 Health.Wake();
                 break;
-            case Obey o:
+            case OrdersChanged o:
                 if (o.Orders.KillAll) { Supervisors.KillAll(o.Orders.Spared); break; }
                 _world.Audit.Ordered(this, o.Orders);
                 Supervisors.Obey(o.Orders);
@@ -342,7 +342,7 @@ public sealed partial class SimMember : ILetterBox
                 _world.Say(Name.Value, a.Why);
                 CrashAgent(TimeSpan.FromMilliseconds(300));
                 break;
-            case CopyJudged j: Copy.Judged(j); break;
+            case SnapshotJudged j: Copy.Judged(j); break;
             case HoldWatchdog h: Watchdog.Obey(h.Order); break;
             case RefusalsChanged r: _world.Refused(Name, r.Refusals); break;
             case AnswerCommand a when _asked.Remove(a.Ticket, out var then):

@@ -57,7 +57,7 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
             _watches = [.. _peers.Select(p => new WatchBox(world, member, p, new(p.Name, p.IsHost, s.Config.Timers, member.Machine.Now)))];
             foreach (var watch in _watches) watch.Rest();
         }
-        foreach (var watch in _watches) member.Post(watch, LifeKnown.Of(s, watch.Peer.Name));
+        foreach (var watch in _watches) member.Post(watch, BootKnown.Of(s, watch.Peer.Name));
         for (var i = 0; i < _peers.Length; i++) _heard[i].Newest = s.Host(_peers[i].Name).Joined;
     }
 
@@ -76,7 +76,7 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
         _beat.Boot = member.Machine.WireBoot;
         _beat.AgentRun = (ulong)member.Life;
         _beat.Sequence = ++_sequence;
-        _beat.MindAgeMs = member.Turned is { } at ? WireIds.Milliseconds(now - at) : uint.MaxValue;
+        _beat.DecisionLoopAgeMs = member.Turned is { } at ? WireIds.Milliseconds(now - at) : uint.MaxValue;
         _beat.Say(mind.State, mind.View, mind.Newest);
         _beat.ClearSightings();
         foreach (var heard in _heard)
@@ -117,7 +117,7 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
         if (refusal is BeatRefusal.None or BeatRefusal.Replay) member.Links.Heard(link, beat, arrived);
         if (refusal != BeatRefusal.None) return;
         // A beat whose mind is stuck counts as missing; relayed as a sighting it would count for others.
-        var at = beat.MindAgeMs <= world.StuckMs ? _heard[peer].Take(beat, arrived) : arrived;
+        var at = beat.DecisionLoopAgeMs <= world.StuckMs ? _heard[peer].Take(beat, arrived) : arrived;
         foreach (var watch in _watches)
         {
             if (world.Wire(watch.Peer) == beat.Sender)
@@ -159,7 +159,7 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
 internal sealed class WatchBox(WorldModel world, SimMember member, SimMember peer, PeerFailureDetector watch) : ILetterBox
 {
     /// <summary>Time has passed.</summary>
-    public static readonly WatchTick Tick = new();
+    public static readonly DetectorTick Tick = new();
 
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
 
@@ -182,10 +182,10 @@ internal sealed class WatchBox(WorldModel world, SimMember member, SimMember pee
 
     public void Take(object message)
     {
-        var turn = watch.Receive((WatchMessage)message, member.Machine.Now);
-        if (message is WatchTick) Rest();
-        if (turn.Ask.HasFlag(WatchAsk.Power) && member.IsHost) member.Fencers.PowerWanted(peer, this);
-        if (turn.Ask.HasFlag(WatchAsk.Probe))
+        var turn = watch.Receive((DetectorMessage)message, member.Machine.Now);
+        if (message is DetectorTick) Rest();
+        if (turn.Ask.HasFlag(DetectorQueries.Power) && member.IsHost) member.Fencers.PowerWanted(peer, this);
+        if (turn.Ask.HasFlag(DetectorQueries.Probe))
         {
             // A status call to the peer's etcd member: a process, not only a kernel.
             var answers = peer.IsVoter && world.Network.Linked(member, peer) && peer.Machine is { Runs: true, Booted: true } && peer.EtcdUp;
@@ -194,6 +194,6 @@ internal sealed class WatchBox(WorldModel world, SimMember member, SimMember pee
             member.PostLater(delay, this, new ProbeAnswered(member.Machine.Now, answers));
         }
         if (turn.Seen is { } seen) member.Fencers.Seen(peer, seen);
-        if (turn.News is { } news) member.Tell(new PeerSaid(peer.Name, news));
+        if (turn.News is { } news) member.Tell(new PeerVerdictReported(peer.Name, news));
     }
 }

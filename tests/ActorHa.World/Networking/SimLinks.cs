@@ -29,7 +29,7 @@ internal sealed class SimLinks(WorldModel world, SimMember member)
         if (s.ConfigNumber == 0 || LinkPlan.Of(s.Config) == _plan) return;
         _plan = LinkPlan.Of(s.Config);
         Begin();
-        member.Tell(new LinksSaid(LinkView.Empty));
+        member.Tell(new LinksReported(LinkView.Empty));
     }
 
     public void Heard(string link, in Beat beat, Instant at) => _monitor?.Heard(link, beat, at);
@@ -56,6 +56,6 @@ internal sealed class SimLinks(WorldModel world, SimMember member)
         _lookAt = member.Machine.Now + TimeSpan.FromMilliseconds(90);
         if (!monitor.Look(member.Machine.Now)) return;
         foreach (var (peer, link) in monitor.View.Routes) _routes[peer] = link;
-        member.Tell(new LinksSaid(monitor.View));
+        member.Tell(new LinksReported(monitor.View));
     }
 }

@@ -40,12 +40,12 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
         {
             if (member.Mind is not { State: var s } || member.Machine.StorageStalls) return;
             var facts = s.Config.Vms.ToImmutableSortedDictionary(vm => vm.Key, vm => FactsOf(Storage.DisksOf(vm.Value.Definition)));
-            foreach (var vm in facts.Keys.Where(vm => Replicas.IsLeftPrimary(s, member.Name, vm, facts[vm])))
+            foreach (var vm in facts.Keys.Where(vm => DrbdCopies.IsLeftPrimary(s, member.Name, vm, facts[vm])))
                 foreach (var replica in ReplicasOf(Storage.Configured(vm) ?? DiskSet.Empty)) replica.Demote(member);
             foreach (var guest in Storage.Zfs.Guests.Where(guest => facts.ContainsKey(guest.Vm)))
                 facts = facts.SetItem(guest.Vm, facts[guest.Vm] with { Replication = new SimReplicationDriver(guest, member).Look() });
-            var unmanaged = FactsOf(new(Replicas.Unmanaged(s)));
-            member.PostLater(world.UpTo(TimeSpan.FromSeconds(2)), member, new StorageSaid(facts) { UnmanagedReplicas = unmanaged });
+            var unmanaged = FactsOf(new(DrbdCopies.Unmanaged(s)));
+            member.PostLater(world.UpTo(TimeSpan.FromSeconds(2)), member, new StorageReported(facts) { UnmanagedReplicas = unmanaged });
         });
     }
 

@@ -130,7 +130,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         if (member.Mind is not { State: var s, View.Lacks: var known }) return;
         var failed = s.Vms.Where(vm => vm.Value is { Wanted: true } && vm.Value.GaveUpOn.Contains(member.Name) && !s.IsOwned(vm.Key));
         var missing = failed.ToImmutableSortedDictionary(vm => vm.Key, vm => member.Machine.Lacks(vm.Key) ? "its disk" : "");
-        if (missing.Count + known.Missing.Count > 0) member.Tell(new LacksSaid(missing));
+        if (missing.Count + known.Missing.Count > 0) member.Tell(new MissingResourcesReported(missing));
     }
 
     /// <summary>What this host lacks for the VMs of the others. As in the agent, it is reported only around a lack.</summary>
@@ -156,25 +156,25 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
             world.Time.After(TimeSpan.FromSeconds(2), () =>
             {
                 if (life != member.Life) return;
-                member.Tell(new WellSaid(false, "the hypervisor does not answer"));
-                foreach (var box in _boxes.Values) member.Post(box, new VmNotSeen("the hypervisor does not answer"));
+                member.Tell(new HostHealthReported(false, "the hypervisor does not answer"));
+                foreach (var box in _boxes.Values) member.Post(box, new VmScanFailed("the hypervisor does not answer"));
             });
             return;
         }
-        if (member.Mind is { View.Well: false }) member.Tell(new WellSaid(true, ""));
+        if (member.Mind is { View.Well: false }) member.Tell(new HostHealthReported(true, ""));
         LookForWhatWasMissing();
         LookForWhatAFailoverWouldLack();
         if (member.Mind is { } describing) Describe(describing.State);
         // These hypervisors keep nothing that would have to be given back.
         if (member.Mind?.State.Observation is { } o && o.IsGivingBack(member.Name))
-            member.Tell(new GiveBackSaid(o.Index, "", [], []) { ConfigNumber = member.Mind.State.ConfigNumber });
+            member.Tell(new GiveBackReported(o.Index, "", [], []) { ConfigNumber = member.Mind.State.ConfigNumber });
         if (_killAll) member.Machine.EndAll(_spared);
         if (member.Mind is { } listing) member.Tell(new GuestsListed(world.Inventory.List(member, listing.State), asked));
         foreach (var (vm, box) in _boxes.ToArray())
         {
             var found = member.Machine.Processes.Find(p => p.Vm == vm);
             var mistaken = world.Inventory.MistakenFor(vm, member) is { IsRunning: true } other && other.Host == member ? other : null;
-            var looked = new VmLooked(found?.Pid ?? mistaken?.Pid, found?.Epoch, asked) { Activity = member.Hypervisor.ActivityOf(vm) };
+            var looked = new VmScanned(found?.Pid ?? mistaken?.Pid, found?.Epoch, asked) { Activity = member.Hypervisor.ActivityOf(vm) };
             if (world.Cadence.SearchTakes == TimeSpan.Zero) member.Post(box, looked);
             else member.PostLater(world.UpTo(world.Cadence.SearchTakes) + member.Machine.SearchLag, box, looked);
         }

@@ -21,8 +21,8 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
         {
             switch (effect)
             {
-                case SayVm s: member.Tell(new VmStatusReported(vm, s.Seen)); break;
-                case LookForVm: LookSoon(); break;
+                case ReportVm s: member.Tell(new VmStatusReported(vm, s.Seen)); break;
+                case ScanForVm: LookSoon(); break;
                 case WakeVm w: member.PostLater(w.After, this, Tick); break;
                 case PollVm p: member.PostLater(p.After, this, Poll); break;
                 case MigrateVm m: (_migrations ??= new(world, member, vm, this)).Execute(m.Order); break;

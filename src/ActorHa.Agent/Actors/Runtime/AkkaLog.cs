@@ -43,7 +43,7 @@ public sealed partial class AkkaLog : ActorBase, IRequiresMessageQueue<ILoggerMe
         if (_loggedAt.Count >= MaxLines) _loggedAt.Clear();
         _loggedAt[kind] = now;
         var level = LevelOf(logEvent);
-        if (_log is not null) AkkaLines.Said(_log, level, line);
+        if (_log is not null) AkkaLogMessages.Write(_log, level, line);
     }
 
     private static Microsoft.Extensions.Logging.LogLevel LevelOf(LogEvent logEvent) => logEvent switch
@@ -65,8 +65,8 @@ public sealed partial class AkkaLog : ActorBase, IRequiresMessageQueue<ILoggerMe
     private static bool IsOfRemoting(Type? source) => source?.Namespace?.StartsWith("Akka.Remote", StringComparison.Ordinal) == true;
 }
 
-internal static partial class AkkaLines
+internal static partial class AkkaLogMessages
 {
     [LoggerMessage(EventId = 120, Message = "{Line}")]
-    public static partial void Said(ILogger log, Microsoft.Extensions.Logging.LogLevel level, string line);
+    public static partial void Write(ILogger log, Microsoft.Extensions.Logging.LogLevel level, string line);
 }

@@ -58,7 +58,7 @@ public sealed class LocalActorSystem : IAsyncDisposable
     public ActorSystem Actors { get; }
 
     /// <summary>Completes only when an actor has failed, which must end the agent.</summary>
-    public Task<Escalation> Escalated => _runtime.Escalated.Task;
+    public Task<FatalActorFailure> Escalated => _runtime.Escalated.Task;
 
     /// <summary>Every mailbox.</summary>
     public IEnumerable<MailboxStatus> Mailboxes => _runtime.Queues.Select(q => q.Status);
@@ -92,7 +92,7 @@ public sealed class LocalActorSystem : IAsyncDisposable
 /// <summary>Why the whole agent has to stop.</summary>
 /// <param name="Actor">The name of the actor that failed.</param>
 /// <param name="Reason">A sentence for the operator.</param>
-public sealed record Escalation(string Actor, string Reason);
+public sealed record FatalActorFailure(string Actor, string Reason);
 
 /// <summary>
 /// The clock, log and counters that the local actors share. It is an Akka setup, so that classes created by reflection can find it.
@@ -107,7 +107,7 @@ internal sealed class ActorRuntime(TimeProvider time, ILogger log) : Akka.Actor.
 
     public ConcurrentBag<TimestampingQueue> Queues { get; } = [];
 
-    public TaskCompletionSource<Escalation> Escalated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public TaskCompletionSource<FatalActorFailure> Escalated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public int Unfinished => Volatile.Read(ref _unfinished);
 
@@ -124,7 +124,7 @@ internal sealed class ActorRuntime(TimeProvider time, ILogger log) : Akka.Actor.
     {
         // Akka and reflection wrap an exception that is thrown while an actor is created.
         var reason = (cause is ActorInitializationException ? cause.GetBaseException() : cause).Message;
-        if (Escalated.TrySetResult(new Escalation(actor, $"{actor} failed: {reason}"))) ActorLog.Escalated(log, cause, actor);
+        if (Escalated.TrySetResult(new FatalActorFailure(actor, $"{actor} failed: {reason}"))) ActorLog.Escalated(log, cause, actor);
     }
 }
 

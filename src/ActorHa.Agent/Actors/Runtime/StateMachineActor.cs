@@ -6,8 +6,8 @@ namespace ActorHa.Agent.Actors;
 
 /// <summary>
 /// Base class for actors that feed messages to a pure state machine and execute its effects. Each message records how long it waited,
-/// because a stalled member must not act on a stale view. An exception from <see cref="Take"/> ends the agent: a restarted actor would have
-/// lost what it had sent and received, and nothing would send that again.
+/// because a stalled member must not act on a stale view. An exception from <see cref="OnMessage"/> ends the agent: a restarted actor would
+/// have lost what it had sent and received, and nothing would send that again.
 /// </summary>
 /// <typeparam name="TMessage">The type of its messages. Any other message is a bug, and fails the actor.</typeparam>
 #pragma warning disable CA1001 // The token source has no timer or wait handle, and effects may use its token after the actor stops.
@@ -26,7 +26,7 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
     protected TimeSpan Waited => Now - _since is { Ticks: > 0 } waited ? waited : TimeSpan.Zero;
 
     /// <summary>Processes one message.</summary>
-    protected abstract void Take(TMessage message);
+    protected abstract void OnMessage(TMessage message);
 
     /// <summary>
     /// Sends this actor a message after a delay, and never early by <see cref="Now"/>. Cancelling the result suppresses the message, even
@@ -69,7 +69,7 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
     /// <inheritdoc/>
     protected sealed override bool Receive(object message)
     {
-        Take((TMessage)message);
+        OnMessage((TMessage)message);
         return true;
     }
 

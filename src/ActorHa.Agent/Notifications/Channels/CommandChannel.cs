@@ -35,8 +35,8 @@ internal static class CommandChannel
         (string, string)[] variables =
         [
             ("NOTICE_KIND", JsonFormat.NameOf(notice.Kind)),
-            ("NOTICE_TITLE", NoticeText.Title(notice)),
-            ("NOTICE_TEXT", NoticeText.Text(notice)),
+            ("NOTICE_TITLE", NotificationText.Title(notice)),
+            ("NOTICE_TEXT", NotificationText.Text(notice)),
         ];
         try
         {

@@ -17,7 +17,7 @@ internal static class MailChannel
     public static async Task<IReadOnlyList<RefusedRecipient>> SendAsync(
         NotifyConfig channel, ChannelSecrets secrets, Notice notice, CancellationToken cancel)
     {
-        var trust = new ServerTrust(channel);
+        var trust = new ServerCertificateValidator(channel);
         using var mail = Compose(channel, notice);
         // A private CA seldom publishes a revocation list, and a public one may be out of reach during an outage.
         using var client = new Client(channel, secrets) { CheckCertificateRevocation = false };
@@ -47,11 +47,11 @@ internal static class MailChannel
         var from = MailboxAddress.Parse(channel.Options["from"]);
         // The same on every member, so that mail programs can hide a duplicate.
         var id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{notice.Cluster}/{notice.Id}")))[..32];
-        var mail = new MimeMessage { Subject = NoticeText.Title(notice), Date = notice.At, MessageId = $"{id}@{from.Domain}" };
+        var mail = new MimeMessage { Subject = NotificationText.Title(notice), Date = notice.At, MessageId = $"{id}@{from.Domain}" };
         mail.From.Add(from);
         mail.To.AddRange(channel.List("to").Select(MailboxAddress.Parse));
         mail.Headers.Add("Auto-Submitted", "auto-generated");
-        mail.Body = new TextPart("plain") { Text = string.Join('\n', NoticeText.Body(notice)) + "\n" };
+        mail.Body = new TextPart("plain") { Text = string.Join('\n', NotificationText.Body(notice)) + "\n" };
         // A line may be longer than SMTP allows.
         mail.Prepare(EncodingConstraint.SevenBit, maxLineLength: 998);
         return mail;
@@ -109,7 +109,8 @@ internal static class MailChannel
         }
     }
 
-    private static string Explain(Exception failure, NotifyConfig channel, ServerTrust trust, ChannelSecrets secrets, bool isConnected)
+    private static string Explain(
+        Exception failure, NotifyConfig channel, ServerCertificateValidator trust, ChannelSecrets secrets, bool isConnected)
     {
         var server = channel.Options["server"];
         var text = secrets.Clean(failure.Message);

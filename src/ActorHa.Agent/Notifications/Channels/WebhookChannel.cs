@@ -17,7 +17,7 @@ internal static class WebhookChannel
         var server = isSecret ? "the server" : url.Authority;
         var format = WebhookFormats.Of(channel);
         using var request = Request(url, format.Compose(notice, channel), channel, secrets);
-        var trust = new ServerTrust(channel);
+        var trust = new ServerCertificateValidator(channel);
         // Notifications are rare, so no connection is kept. A redirect would take the secret headers to another server.
         using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false };
         handler.SslOptions.RemoteCertificateValidationCallback = trust.Accepts;

@@ -10,8 +10,8 @@ internal sealed class GotifyFormat : IWebhookFormat
 
     public WebhookMessage Compose(Notice notice, NotifyConfig channel) => WebhookMessage.Json(new
     {
-        title = NoticeText.Title(notice),
-        message = string.Join('\n', NoticeText.Fit(NoticeText.Body(notice), Limit, System.Text.Encoding.UTF8.GetByteCount)),
+        title = NotificationText.Title(notice),
+        message = string.Join('\n', NotificationText.Fit(NotificationText.Body(notice), Limit, System.Text.Encoding.UTF8.GetByteCount)),
         priority = notice.Kind is NotificationKind.Alarm or NotificationKind.Repeat ? 8 : 5,
         extras = new Dictionary<string, object> { ["client::display"] = new { contentType = "text/plain" } },
     });

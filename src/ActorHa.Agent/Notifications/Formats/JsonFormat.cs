@@ -19,10 +19,10 @@ internal sealed class JsonFormat : IWebhookFormat
         member = notice.Member,
         kind = NameOf(notice.Kind),
         name = notice.Name,
-        title = NoticeText.Title(notice),
-        text = NoticeText.Text(notice),
+        title = NotificationText.Title(notice),
+        text = NotificationText.Text(notice),
         at = notice.At,
-        body = string.Join('\n', NoticeText.Body(notice)),
+        body = string.Join('\n', NotificationText.Body(notice)),
         items = notice.Items.Select(Fields),
     };
 }

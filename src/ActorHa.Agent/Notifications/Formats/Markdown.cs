@@ -9,7 +9,7 @@ internal static class Markdown
     /// <summary>The whole message in at most so many characters, with its title in bold.</summary>
     public static string Message(Notice notice, int limit)
     {
-        var lines = NoticeText.Fit(NoticeText.Message(notice), limit - "****".Length, line => Literal(line).Length);
+        var lines = NotificationText.Fit(NotificationText.Message(notice), limit - "****".Length, line => Literal(line).Length);
         return string.Join('\n', lines.Select((line, i) => i == 0 ? $"**{Literal(line)}**" : Literal(line)));
     }
 }

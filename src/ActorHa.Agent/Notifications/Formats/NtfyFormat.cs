@@ -11,9 +11,9 @@ internal sealed class NtfyFormat : IWebhookFormat
 
     public WebhookMessage Compose(Notice notice, NotifyConfig channel)
     {
-        var body = string.Join('\n', NoticeText.Fit(NoticeText.Body(notice), Limit, Encoding.UTF8.GetByteCount));
+        var body = string.Join('\n', NotificationText.Fit(NotificationText.Body(notice), Limit, Encoding.UTF8.GetByteCount));
         // RFC 2047, which ntfy decodes. Always used, so that a title that looks encoded is not decoded twice.
-        var title = $"=?UTF-8?B?{Convert.ToBase64String(Encoding.UTF8.GetBytes(NoticeText.Title(notice)))}?=";
+        var title = $"=?UTF-8?B?{Convert.ToBase64String(Encoding.UTF8.GetBytes(NotificationText.Title(notice)))}?=";
         var priority = notice.Kind is NotificationKind.Alarm or NotificationKind.Repeat ? "4" : "3";
         return new WebhookMessage("text/plain; charset=utf-8", body) { Headers = [("X-Title", title), ("X-Priority", priority)] };
     }

@@ -10,7 +10,7 @@ internal sealed class SlackFormat : IWebhookFormat
 
     public WebhookMessage Compose(Notice notice, NotifyConfig channel)
     {
-        var lines = NoticeText.Fit(NoticeText.Message(notice), Limit, line => Escape(line).Length);
+        var lines = NotificationText.Fit(NotificationText.Message(notice), Limit, line => Escape(line).Length);
         var text = Escape(string.Join('\n', lines));
         return WebhookMessage.Json(new { text, mrkdwn = false, link_names = false, unfurl_links = false, unfurl_media = false });
     }

@@ -14,7 +14,7 @@ internal sealed class TeamsFormat : IWebhookFormat
 
     public WebhookMessage Compose(Notice notice, NotifyConfig channel)
     {
-        var lines = NoticeText.Fit(NoticeText.Message(notice), Limit, line => JsonSerializer.Serialize(Block(line, 1)).Length);
+        var lines = NotificationText.Fit(NotificationText.Message(notice), Limit, line => JsonSerializer.Serialize(Block(line, 1)).Length);
         var card = new Dictionary<string, object>
         {
             ["$schema"] = "http://adaptivecards.io/schemas/adaptive-card.json",

@@ -9,7 +9,7 @@ internal sealed class TelegramFormat : IWebhookFormat
 
     public WebhookMessage Compose(Notice notice, NotifyConfig channel)
     {
-        var text = string.Join('\n', NoticeText.Fit(NoticeText.Message(notice), Limit, line => line.Length));
+        var text = string.Join('\n', NotificationText.Fit(NotificationText.Message(notice), Limit, line => line.Length));
         return WebhookMessage.Json(new
         {
             chat_id = channel.Options["chat-id"],

@@ -9,7 +9,7 @@ namespace ActorHa.Cli.Commands;
 /// <summary><c>actorha backup</c>. Certificates and keys are left out: a rebuilt cluster gets new ones.</summary>
 internal static class BackupCommand
 {
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var file = FileArguments.One("The .tar.gz to write; it holds passwords");
         var command = new Command("backup", "Save what a rebuilt cluster needs: configuration, guests, addresses and passwords") { file };
@@ -17,14 +17,14 @@ internal static class BackupCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(Call call, string file)
+    private static async Task<int> RunAsync(CommandContext call, string file)
     {
         if (Path.Exists(file) && (!File.Exists(file) || Path.GetFullPath(file).StartsWith("/dev/", StringComparison.Ordinal)))
             throw new BadRequestException(Terminal.Plain($"{file} is not a regular file"));
         var config = await call.Agent.GetAsync<ConfigDto>(ApiContract.ConfigEffective, call.Cancel);
         if (config.Number == 0) throw new BadRequestException("no configuration has been applied yet: there is nothing to save");
         List<(string Name, string Text)> parts =
-            [("cluster.conf", ConfigMark.Without(config.Text)), .. await GuestsAsync(call), .. OfThisMember(call)];
+            [("cluster.conf", ConfigVersionHeader.Without(config.Text)), .. await GuestsAsync(call), .. OfThisMember(call)];
         try
         {
             await PrivateArchive.WriteAsync(file, parts, call.Cancel);
@@ -38,7 +38,7 @@ internal static class BackupCommand
         return ExitCodes.Ok;
     }
 
-    private static List<(string Name, string Text)> OfThisMember(Call call)
+    private static List<(string Name, string Text)> OfThisMember(CommandContext call)
     {
         var files = new SetupFiles(call.Terminal.Host);
         if (!File.Exists(files.Member) || MemberSettingsReader.Load(files.Member).Settings is not { } settings)
@@ -55,12 +55,12 @@ internal static class BackupCommand
         ];
     }
 
-    private static async Task<(string Name, string Text)[]> GuestsAsync(Call call)
+    private static async Task<(string Name, string Text)[]> GuestsAsync(CommandContext call)
     {
         try
         {
             var guests = await call.Agent.GetAsync<List<SavedGuestDto>>(ApiContract.ConfigGuests, call.Cancel);
-            return [(GuestsFile.Name, GuestsFile.Print(guests))];
+            return [(BackupGuestsFile.Name, BackupGuestsFile.Print(guests))];
         }
         catch (BadRequestException)
         {

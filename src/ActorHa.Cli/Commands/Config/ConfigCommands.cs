@@ -19,7 +19,7 @@ internal static class ConfigCommands
     /// <summary>Where a member's own file is, as the agent's unit names it.</summary>
     private const string OwnFile = "/etc/actorha/actorha.conf";
 
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var yes = new Option<bool>("--yes") { Description = "Apply without asking" };
         static Argument<string> File() => FileArguments.One("HOCON file with the cluster section, or - for standard input");
@@ -52,11 +52,11 @@ internal static class ConfigCommands
         act(showCommand, (call, _) => ShowAsync(call));
         return new("config", "Manage the cluster configuration")
         {
-            editCommand, Guests.KeySettings.Make(act), checkCommand, diffCommand, applyCommand, showCommand,
+            editCommand, Guests.ConfigKeySetter.Make(act), checkCommand, diffCommand, applyCommand, showCommand,
         };
     }
 
-    public static int Check(Call call, string file)
+    public static int Check(CommandContext call, string file)
     {
         var document = HoconDocument.Load(file); // A pipe can be read only once.
         var read = ClusterConfigReader.Read(document);
@@ -81,7 +81,7 @@ internal static class ConfigCommands
     /// cluster section may still be valid.
     /// </summary>
     private static bool WarnOfOwn(
-        Call call, string file, HoconDocument document, ClusterConfig? config, IReadOnlyList<HoconError> told)
+        CommandContext call, string file, HoconDocument document, ClusterConfig? config, IReadOnlyList<HoconError> told)
     {
         var path = Path.GetFullPath(file);
         var isHere = path == call.Terminal.Host.At(OwnFile);
@@ -91,7 +91,7 @@ internal static class ConfigCommands
             .Where(e => told.All(t => (t.Origin, t.Expected) != (e.Origin, e.Expected)))
             .ToList();
         // If the file has a members section, these warnings were printed with it.
-        if (!document.Root.Fields.ContainsKey("members")) Warn(call, SiteFileCheck.DoubtsOfOwn(document, folder));
+        if (!document.Root.Fields.ContainsKey("members")) Warn(call, SiteFileCheck.WarningsOfOwn(document, folder));
         Warn(call, wrong);
         if (wrong.Count > 0)
             call.Terminal.Error.WriteLine("actorha: with these member settings the agent will not start, or its peers will not hear it");
@@ -99,16 +99,16 @@ internal static class ConfigCommands
     }
 
     /// <summary>The document if it has a member section; otherwise this machine's own file, if that exists.</summary>
-    private static HoconDocument WithMember(Call call, HoconDocument document)
+    private static HoconDocument WithMember(CommandContext call, HoconDocument document)
     {
         var own = call.Terminal.Host.At(OwnFile);
         return document.Root.Fields.ContainsKey("member") || !File.Exists(own) ? document : HoconDocument.Load(own);
     }
 
-    public static async Task<int> DiffAsync(Call call, string file) =>
+    public static async Task<int> DiffAsync(CommandContext call, string file) =>
         await DifferenceAsync(call, file, toApply: false) is { } difference && Print(call, difference) >= 0 ? ExitCodes.Ok : ExitCodes.Bad;
 
-    public static async Task<int> ApplyAsync(Call call, string file, ApplyOptions options)
+    public static async Task<int> ApplyAsync(CommandContext call, string file, ApplyOptions options)
     {
         var (yes, allowOldDisks, overwrite) = options;
         if (await DifferenceAsync(call, file, toApply: true) is not { } difference) return ExitCodes.Bad;
@@ -125,24 +125,24 @@ internal static class ConfigCommands
         return await call.SendAsync(ApiContract.ConfigApply, command with { AllowOldDisks = allowOldDisks is [] ? null : allowOldDisks });
     }
 
-    public static async Task<int> ShowAsync(Call call)
+    public static async Task<int> ShowAsync(CommandContext call)
     {
         var config = await call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel);
         await call.Terminal.Out.WriteLineAsync(config.Number == 0
             ? "# no configuration was applied yet"
-            : $"{new ConfigMark(config.Number, config.Sha256)}");
+            : $"{new ConfigVersionHeader(config.Number, config.Sha256)}");
         var isWhole = config.Text.Length == 0 || config.Text.EndsWith('\n');
         await call.Terminal.Out.WriteAsync(call.Terminal.Page(isWhole ? config.Text : config.Text + "\n"));
         return ExitCodes.Ok;
     }
 
-    private sealed record Difference(long Number, IReadOnlyList<string> Lines, string Text, RunningVms Running)
+    private sealed record Difference(long Number, IReadOnlyList<string> Lines, string Text, RunningVmImpact Running)
     {
         /// <summary>Null for a file without a mark.</summary>
-        public FileOrigin? Origin { get; init; }
+        public ConfigFileOrigin? Origin { get; init; }
     }
 
-    private static int Print(Call call, Difference difference)
+    private static int Print(CommandContext call, Difference difference)
     {
         if (difference.Lines.Count == 0) call.Terminal.Out.WriteLine($"no difference from configuration {difference.Number}");
         else call.Terminal.Out.WriteLine(difference.Number == 0
@@ -154,7 +154,7 @@ internal static class ConfigCommands
         return difference.Lines.Count;
     }
 
-    private static async Task<Difference?> DifferenceAsync(Call call, string file, bool toApply)
+    private static async Task<Difference?> DifferenceAsync(CommandContext call, string file, bool toApply)
     {
         if (Read(call, file, toApply) is not { Config: { } wanted } read) return null;
         var current = await call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel);
@@ -163,9 +163,9 @@ internal static class ConfigCommands
         if (inForce.Config is { } config)
         {
             var changes = Between(config, current.Text, wanted, read.Text);
-            return new(current.Number, changes, read.Text, await RunningVms.OfAsync(call, config, wanted))
+            return new(current.Number, changes, read.Text, await RunningVmImpact.OfAsync(call, config, wanted))
             {
-                Origin = read.Mark is { } mark ? await FileOrigin.OfAsync(call, file, mark, current, config, wanted) : null,
+                Origin = read.Mark is { } mark ? await ConfigFileOrigin.OfAsync(call, file, mark, current, config, wanted) : null,
             };
         }
         foreach (var error in inForce.Errors) await call.Terminal.Error.WriteLineAsync(Terminal.Plain(error.ToString()));
@@ -189,11 +189,11 @@ internal static class ConfigCommands
     private static IReadOnlyList<string> Between(ClusterConfig before, string textBefore, ClusterConfig after, string textAfter)
     {
         var lines = ConfigDiff.Between(before, after);
-        var shortens = textBefore.Length > ConfigSize.MostText && textAfter.Length < textBefore.Length;
+        var shortens = textBefore.Length > ConfigSize.MaxTextLength && textAfter.Length < textBefore.Length;
         return lines.Count == 0 && shortens ? [$"its text: {textBefore.Length} → {textAfter.Length} characters"] : lines;
     }
 
-    private static ClusterConfigResult? Read(Call call, string file, bool toApply)
+    private static ClusterConfigResult? Read(CommandContext call, string file, bool toApply)
     {
         var read = ClusterConfigReader.Load(file);
         var faults = read.Doubts.Faults;
@@ -205,21 +205,21 @@ internal static class ConfigCommands
         }
         if (read.WithoutComments)
             call.Terminal.Error.WriteLine(
-                $"actorha: {file} has more than {ConfigSize.MostText} characters: the journal keeps it without its comments");
+                $"actorha: {file} has more than {ConfigSize.MaxTextLength} characters: the journal keeps it without its comments");
         if (read.Config is not null) return read;
         Refuse(call, file, read.Errors);
         return null;
     }
 
     /// <summary>Prints warnings. They do not change the command's result.</summary>
-    private static void Warn(Call call, IEnumerable<HoconError> warnings)
+    private static void Warn(CommandContext call, IEnumerable<HoconError> warnings)
     {
         foreach (var warning in warnings) call.Terminal.Error.WriteLine($"warning: {Terminal.Plain(warning.ToString())}");
     }
 
-    private static int Refuse(Call call, string file, IEnumerable<HoconError> found)
+    private static int Refuse(CommandContext call, string file, IEnumerable<HoconError> found)
     {
-        var errors = FileErrors.Once(found);
+        var errors = ConfigErrorList.Once(found);
         foreach (var error in errors) call.Terminal.Error.WriteLine(Terminal.Plain(error.ToString()));
         call.Terminal.Error.WriteLine($"actorha: {Count(errors.Count, "error", "s")} in {file}");
         return ExitCodes.Bad;

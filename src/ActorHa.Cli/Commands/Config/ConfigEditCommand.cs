@@ -10,13 +10,13 @@ internal static class ConfigEditCommand
     /// <summary>As other programs do it: the variable may hold options, and Debian's <c>editor</c> comes before <c>vi</c>.</summary>
     private const string Script = """eval "exec ${EDITOR:-$(command -v editor || echo vi)} \"\$0\"" """;
 
-    public static async Task<int> RunAsync(Call call, bool yes)
+    public static async Task<int> RunAsync(CommandContext call, bool yes)
     {
         var current = await call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel);
         if (current.Number == 0) throw new BadRequestException("no configuration has been applied yet: run actorha config apply FILE");
         var folder = Directory.CreateTempSubdirectory("actorha-");
         var file = Path.Combine(folder.FullName, "cluster.conf");
-        var text = $"{new ConfigMark(current.Number, current.Sha256)}\n{ConfigMark.Without(current.Text)}";
+        var text = $"{new ConfigVersionHeader(current.Number, current.Sha256)}\n{ConfigVersionHeader.Without(current.Text)}";
         await File.WriteAllTextAsync(file, text, call.Cancel);
         var code = ExitCodes.NoAnswer;
         try
@@ -30,7 +30,7 @@ internal static class ConfigEditCommand
         }
     }
 
-    private static async Task<int> EditAsync(Call call, string file, string text, bool yes)
+    private static async Task<int> EditAsync(CommandContext call, string file, string text, bool yes)
     {
         while (true)
         {

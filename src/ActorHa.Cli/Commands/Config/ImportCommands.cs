@@ -10,7 +10,7 @@ namespace ActorHa.Cli.Commands;
 /// <param name="Secrets">Folder for passwords; null = they are left out.</param>
 /// <param name="ClusterConf">A cluster.conf that knows the hosts; null = there is none.</param>
 /// <param name="VmsOnly">Print only the VMs, for an existing cluster.</param>
-internal sealed record ImportWish(string? Output, string? Secrets, string? ClusterConf = null, bool VmsOnly = false);
+internal sealed record ImportOptions(string? Output, string? Secrets, string? ClusterConf = null, bool VmsOnly = false);
 
 /// <summary>
 /// <c>actorha import</c> converts the configuration of another program. It prints the result on standard output, and a report on standard
@@ -18,7 +18,7 @@ internal sealed record ImportWish(string? Output, string? Secrets, string? Clust
 /// </summary>
 internal static class ImportCommands
 {
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var group = new Command("import", "Generate a configuration from an existing setup (needs no agent)");
         var file = FileArguments.One("A cluster.conf");
@@ -33,7 +33,8 @@ internal static class ImportCommands
             (call, parsed, options) => Proxmox(call, parsed.GetRequiredValue(configs), options));
         return group;
 
-        void Source(string name, string description, Argument sources, bool hasVms, Func<Call, ParseResult, ImportWish, int> import)
+        void Source(
+            string name, string description, Argument sources, bool hasVms, Func<CommandContext, ParseResult, ImportOptions, int> import)
         {
             var output = FileArguments.Option("--output", "FILE", "Write to this new file instead of standard output");
             var secrets = FileArguments.Option(
@@ -57,24 +58,25 @@ internal static class ImportCommands
     }
 
     /// <summary>Imports a cluster.conf of cman and rgmanager.</summary>
-    public static int ClusterConf(Call call, string path, ImportWish options) =>
+    public static int ClusterConf(CommandContext call, string path, ImportOptions options) =>
         Import(call, options with { ClusterConf = path }, "a cluster.conf", (_, _, _, _) => { });
 
-    public static int Libvirt(Call call, IReadOnlyList<string> paths, ImportWish options) =>
+    public static int Libvirt(CommandContext call, IReadOnlyList<string> paths, ImportOptions options) =>
         Import(call, options, "libvirt", (reader, report, secrets, draft) =>
             ReadDomains(paths, reader, report, new LibvirtImport(report, secrets, draft)));
 
-    public static int Proxmox(Call call, IReadOnlyList<string> paths, ImportWish options)
+    public static int Proxmox(CommandContext call, IReadOnlyList<string> paths, ImportOptions options)
     {
         options = options with { ClusterConf = options.ClusterConf ?? ProxmoxFiles.ClusterConf(paths) };
         return Import(call, options, "Proxmox VE", (reader, report, _, draft) =>
             new ProxmoxImport(reader, report, draft).Read(new ProxmoxFiles(paths)));
     }
 
-    private static void ReadDomains(IReadOnlyList<string> paths, SourceReader reader, ImportReport report, LibvirtImport import)
+    private static void ReadDomains(IReadOnlyList<string> paths, ImportFileReader reader, ImportReport report, LibvirtImport import)
     {
         var files = paths.SelectMany(LibvirtFolder.Definitions).Select(reader.Read).ToList();
-        if (files.Count == 0) throw Refusal.Of(paths[0], "a folder without definitions", "files named NAME.xml, as in /etc/libvirt/qemu");
+        if (files.Count == 0)
+            throw ImportError.Of(paths[0], "a folder without definitions", "files named NAME.xml, as in /etc/libvirt/qemu");
         EachOf(files, import.Read);
         if (files.Find(f => !LibvirtFolder.Has(f)) is not { } dumped) return;
         report.Unsafe(
@@ -82,27 +84,29 @@ internal static class ImportCommands
             "a dump does not show a saved memory state, which would be lost: check with virsh list --all --with-managed-save");
     }
 
-    private static int Import(Call call, ImportWish options, string source, Action<SourceReader, ImportReport, SecretFiles, Draft> read)
+    private static int Import(CommandContext call, ImportOptions options, string source, Action<ImportFileReader, ImportReport,
+        ImportedSecretFiles, ClusterDraft> read)
     {
         var error = call.Terminal.Error;
-        var (reader, report, secrets) = (new SourceReader(), new ImportReport(), new SecretFiles(options.Secrets));
+        var (reader, report, secrets) = (new ImportFileReader(), new ImportReport(), new ImportedSecretFiles(options.Secrets));
         try
         {
-            var draft = options.ClusterConf is { } path ? new ClusterConfImport(report, secrets).Read(reader.Read(path)) : new Draft();
+            var draft =
+                options.ClusterConf is { } path ? new ClusterConfImport(report, secrets).Read(reader.Read(path)) : new ClusterDraft();
             read(reader, report, secrets, draft);
             foreach (var host in draft.Hosts.Where(h => h.Address is null && !options.VmsOnly))
                 report.LeftOut(
                     host.At,
-                    $"the address of {host.Name}: not found in the input, so the members section has {DraftPrinter.FillIn} there");
-            var printer = new DraftPrinter(source);
+                    $"the address of {host.Name}: not found in the input, so the members section has {ClusterDraftPrinter.FillIn} there");
+            var printer = new ClusterDraftPrinter(source);
             var text = printer.Print(draft, options.VmsOnly);
             // All is read before anything is written: a refused import leaves nothing behind.
             if (Path.Exists(options.Output))
-                throw Refusal.Of(options.Output, "an existing file", "a new one", "it may contain manual changes");
+                throw ImportError.Of(options.Output, "an existing file", "a new one", "it may contain manual changes");
             secrets.Write();
             Write(call, options.Output, text);
             foreach (var line in report.Lines()) error.WriteLine(line);
-            error.WriteLine($"actorha: {report.Summary()}; to be filled in ({DraftPrinter.FillIn}): {printer.Gaps}");
+            error.WriteLine($"actorha: {report.Summary()}; to be filled in ({ClusterDraftPrinter.FillIn}): {printer.Gaps}");
             return ExitCodes.Ok;
         }
         catch (HoconException e)
@@ -119,7 +123,7 @@ internal static class ImportCommands
     }
 
     /// <summary>Reads every file, and then throws the errors of all of them together.</summary>
-    private static void EachOf(IReadOnlyList<SourceFile> files, Action<SourceFile> read)
+    private static void EachOf(IReadOnlyList<ImportFile> files, Action<ImportFile> read)
     {
         var errors = new List<HoconError>();
         foreach (var file in files)
@@ -136,7 +140,7 @@ internal static class ImportCommands
         if (errors.Count > 0) throw new HoconException(errors);
     }
 
-    private static void Write(Call call, string? output, string text)
+    private static void Write(CommandContext call, string? output, string text)
     {
         if (output is null)
         {

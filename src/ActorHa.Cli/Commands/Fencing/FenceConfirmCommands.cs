@@ -6,7 +6,7 @@ namespace ActorHa.Cli.Commands;
 /// <summary><c>actorha fence confirm</c>: the operator confirms that a host is off when no fence device can prove it.</summary>
 internal static class FenceConfirmCommands
 {
-    public static async Task<int> RunAsync(Call call, string host)
+    public static async Task<int> RunAsync(CommandContext call, string host)
     {
         var terminal = call.Terminal;
         var known = await call.Agent.GetAsync<FenceConfirmationDto>(
@@ -19,7 +19,7 @@ internal static class FenceConfirmCommands
         if (await call.IsRefusedAsync(ApiContract.FenceConfirm, new FenceConfirmCommand(known.Host, known.Host, terminal.Operator)))
             return ExitCodes.Refused;
         await PrintAsync(terminal, known);
-        return await TypedName.AskAsync(call, $"If the power of {known.Host} is physically removed", known.Host) is { } typed
+        return await TypedNameConfirmation.AskAsync(call, $"If the power of {known.Host} is physically removed", known.Host) is { } typed
             ? await call.SendAsync(ApiContract.FenceConfirm, new FenceConfirmCommand(known.Host, typed, terminal.Operator))
             : ExitCodes.Bad;
     }
@@ -30,11 +30,11 @@ internal static class FenceConfirmCommands
         var lines = new List<string>
         {
             $"Fence request{(known.Request is { } number ? $" e{number}" : "")} against {known.Host}"
-                + $"{(known.Since is { } since ? $", open for {Ages.Of(now - since)}" : "")}",
+                + $"{(known.Since is { } since ? $", open for {ShortDuration.Of(now - since)}" : "")}",
             $"  because              {known.Because}",
             $"  device reports       {known.PowerReads}",
             $"  last sign of life    "
-                + $"{(known.LastSignOfLifeMs is { } age ? $"{Ages.Of(TimeSpan.FromMilliseconds(age))} ago" : "none known")}",
+                + $"{(known.LastSignOfLifeMs is { } age ? $"{ShortDuration.Of(TimeSpan.FromMilliseconds(age))} ago" : "none known")}",
         };
         lines.AddRange(known.Evidence.Select(e => $"  known                {e}"));
         lines.Add($"  will fail over       {(known.Vms.Count > 0 ? string.Join(", ", known.Vms) : "nothing")}");

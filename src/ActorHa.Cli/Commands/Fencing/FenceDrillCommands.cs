@@ -9,7 +9,7 @@ internal static class FenceDrillCommands
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(25);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    public static async Task<int> RunAsync(Call call, string path, FenceDrillCommand order)
+    public static async Task<int> RunAsync(CommandContext call, string path, FenceDrillCommand order)
     {
         var taken = await call.Agent.PostAsync(path, order, call.Cancel);
         if (!taken.Accepted || taken.Index is not { } index) return await call.RefuseAsync(taken);
@@ -47,6 +47,6 @@ internal static class FenceDrillCommands
             ? new DrillResultDto(subject.Split(' ')[^1], grade)
             : null;
 
-    private static Task TellAsync(Call call, long began, string because) =>
+    private static Task TellAsync(CommandContext call, long began, string because) =>
         call.Terminal.Out.WriteLineAsync(Terminal.Plain($"{call.Terminal.Clock.GetElapsedTime(began).TotalSeconds,6:0.0} s  {because}"));
 }

@@ -16,7 +16,7 @@ internal static class FenceProbeCommand
     private static readonly JsonSerializerOptions Readable =
         new(ApiContract.Json) { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static async Task<int> RunAsync(Call call, string host, string? file)
+    public static async Task<int> RunAsync(CommandContext call, string host, string? file)
     {
         var probe = await new AgentClient(call.Agent.Socket, Timeout)
             .GetAsync<FenceProbeDto>($"{ApiContract.FenceProbe}?host={Uri.EscapeDataString(host)}", call.Cancel);
@@ -39,7 +39,7 @@ internal static class FenceProbeCommand
         }
 
         var isReady = probe.Plugs.Count > 0 && probe.Plugs.All(plug => plug.Steps[0].Result == ProbeStepDto.Ready);
-        return isReady ? ExitCodes.Ok : ExitCodes.NotWell;
+        return isReady ? ExitCodes.Ok : ExitCodes.NeedsAttention;
     }
 
     private static string Answer(DeviceExchangeDto exchange)

@@ -9,14 +9,14 @@ internal static class ProtectionCommand
 {
     private static readonly JsonSerializerOptions Indented = new(ApiContract.Json) { WriteIndented = true };
 
-    public static async Task<int> RunAsync(Call call, bool json)
+    public static async Task<int> RunAsync(CommandContext call, bool json)
     {
         var (status, site) = await MemberReportQuery.WithStatusAsync(call);
         var hosts = status.Members.Where(m => m.Role == "host").Select(h => h with { Protection = With(h, site) }).ToList();
         if (json)
             await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(hosts.ToDictionary(h => h.Name, h => h.Protection), Indented));
         else ProtectionView.Print(call.Terminal, hosts, site);
-        return hosts.Count > 0 && hosts.All(h => h.Protection is { Ready: true }) ? ExitCodes.Ok : ExitCodes.NotWell;
+        return hosts.Count > 0 && hosts.All(h => h.Protection is { Ready: true }) ? ExitCodes.Ok : ExitCodes.NeedsAttention;
     }
 
     /// <summary>Adds each member's own check of the host's fence device.</summary>

@@ -8,7 +8,7 @@ internal static class HistoryCommand
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private const int MaxPageSize = 1000;
 
-    public static async Task<int> RunAsync(Call call, HistoryWish selection, bool follow, bool evidence, bool json)
+    public static async Task<int> RunAsync(CommandContext call, HistorySelection selection, bool follow, bool evidence, bool json)
     {
         if (follow) call = call with { Terminal = call.Terminal.Following() };
         var (page, any) =
@@ -18,7 +18,7 @@ internal static class HistoryCommand
             Print(call.Terminal, page, evidence, json);
             any |= page.Entries.Count > 0;
             if (selection.Limit is not null || !page.More) break;
-            page = await AskAsync(call, selection, MaxPageSize, HistoryWish.PlaceBehind(page));
+            page = await AskAsync(call, selection, MaxPageSize, HistorySelection.PlaceBehind(page));
         }
         if (page.Missing is { } missing) await call.Terminal.Error.WriteLineAsync($"actorha: {Terminal.Plain(missing)}");
         if (selection.Chooses && !any) await call.Terminal.Error.WriteLineAsync("actorha: no matching entries");
@@ -29,7 +29,7 @@ internal static class HistoryCommand
     }
 
     /// <summary>The limit counts items here, which are made of the newest thousand entries.</summary>
-    public static async Task<int> FoldAsync(Call call, HistoryWish selection)
+    public static async Task<int> FoldAsync(CommandContext call, HistorySelection selection)
     {
         var page = await AskAsync(call, selection, MaxPageSize, "");
         var groups = HistoryGroup.Of(page.Entries, []).Take(selection.Limit ?? MaxPageSize).Reverse().ToList();
@@ -37,7 +37,7 @@ internal static class HistoryCommand
         {
             if (group is { Title: { } title, Entries: [var first, .., var last] })
             {
-                var took = $"{group.Entries.Count} entries in {Views.Ages.Of(last.When - first.When)}";
+                var took = $"{group.Entries.Count} entries in {Views.ShortDuration.Of(last.When - first.When)}";
                 string[] lines = [$"#{first.Index}-{last.Index}  {At(first)}  {title} ({took})", $"    {first.Because}"];
                 foreach (var line in lines.Concat(Results(group))) call.Terminal.Out.WriteLine(Terminal.Plain(line));
             }
@@ -57,9 +57,9 @@ internal static class HistoryCommand
 
     private static string At(HistoryEntryDto entry) => $"{entry.When.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
 
-    private static async Task FollowAsync(Call call, HistoryWish selection, HistoryDto page, bool evidence, bool json)
+    private static async Task FollowAsync(CommandContext call, HistorySelection selection, HistoryDto page, bool evidence, bool json)
     {
-        var (place, answers) = (HistoryWish.PlaceBehind(page), true);
+        var (place, answers) = (HistorySelection.PlaceBehind(page), true);
         using var timer = new PeriodicTimer(Pause, call.Terminal.Clock);
         try
         {
@@ -77,7 +77,7 @@ internal static class HistoryCommand
                     continue;
                 }
                 Print(call.Terminal, page, evidence, json);
-                if (page.Next is not null || page.Entries.Count > 0) place = HistoryWish.PlaceBehind(page);
+                if (page.Next is not null || page.Entries.Count > 0) place = HistorySelection.PlaceBehind(page);
             }
         }
         catch (OperationCanceledException) when (call.Cancel.IsCancellationRequested)
@@ -86,7 +86,7 @@ internal static class HistoryCommand
         }
     }
 
-    private static async Task<HistoryDto> AskAsync(Call call, HistoryWish selection, int limit, string place)
+    private static async Task<HistoryDto> AskAsync(CommandContext call, HistorySelection selection, int limit, string place)
     {
         var page = await call.Agent.GetAsync<HistoryDto>(selection.Question(limit, place), call.Cancel);
         return selection.Chooses && !page.Chosen

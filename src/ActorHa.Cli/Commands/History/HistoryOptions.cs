@@ -5,7 +5,7 @@ namespace ActorHa.Cli.Commands;
 /// <summary>The options of <c>actorha history</c>.</summary>
 internal static class HistoryOptions
 {
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act, TimeProvider clock)
+    public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act, TimeProvider clock)
     {
         var limit = new Option<string>("--limit")
         {
@@ -25,8 +25,8 @@ internal static class HistoryOptions
             Description = "Only events whose name contains this word: fence, failed, config",
             HelpName = "WORD",
         };
-        var since = Moment("--since", "Start time: 2026-01-31, \"2026-01-31 14:00\", yesterday, 2h", Moments.Since, clock);
-        var until = Moment("--until", "End time; a date includes that whole day", Moments.Until, clock);
+        var since = Moment("--since", "Start time: 2026-01-31, \"2026-01-31 14:00\", yesterday, 2h", TimeArguments.Since, clock);
+        var until = Moment("--until", "End time; a date includes that whole day", TimeArguments.Until, clock);
         var follow = new Option<bool>("--follow") { Description = "Keep printing new entries until interrupted" };
         var evidence = new Option<bool>("--evidence") { Description = "Also show the evidence and the recorded events" };
         var json = new Option<bool>("--json") { Description = "Print JSON, one entry per line" };
@@ -44,13 +44,13 @@ internal static class HistoryOptions
         {
             DateTimeOffset? At(Option<string?> option, Func<string, TimeProvider, DateTimeOffset?> read) =>
                 parsed.GetValue(option) is { } text ? read(text, clock) : null;
-            var selection = new HistoryWish(
+            var selection = new HistorySelection(
                 Limit(parsed.GetRequiredValue(limit)),
                 parsed.GetValue(vm),
                 parsed.GetValue(host),
                 parsed.GetValue(kind),
-                At(since, Moments.Since),
-                At(until, Moments.Until));
+                At(since, TimeArguments.Since),
+                At(until, TimeArguments.Until));
             if (parsed.GetValue(fold)) return HistoryCommand.FoldAsync(call, selection);
             return HistoryCommand.RunAsync(call, selection, parsed.GetValue(follow), parsed.GetValue(evidence), parsed.GetValue(json));
         });
@@ -66,7 +66,7 @@ internal static class HistoryOptions
         option.Validators.Add(r =>
         {
             if (r.Tokens is not [{ Value: var text }]) return;
-            if (read(text, clock) is null) r.AddError($"{name}: found {text}, expected {Moments.Form}");
+            if (read(text, clock) is null) r.AddError($"{name}: found {text}, expected {TimeArguments.Form}");
         });
         return option;
     }

@@ -10,7 +10,7 @@ internal static class HookCommands
 {
     /// <summary>Defines the command.</summary>
     /// <param name="act">Sets a command's action.</param>
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var (asking, silent) = (Driver(), Driver());
         var json = new Option<bool>("--json") { Description = "Print JSON" };
@@ -27,7 +27,7 @@ internal static class HookCommands
     }
 
     /// <summary>Defines the command that the hook script calls. A libvirt domain comes on standard input.</summary>
-    private static Command Request(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    private static Command Request(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var (vm, driver, purpose) = (new Argument<string>("VM"), new Argument<string>("DRIVER"), new Argument<string>("PURPOSE"));
         var pid = new Argument<int>("PID");
@@ -43,7 +43,7 @@ internal static class HookCommands
     }
 
     /// <summary>Defines the command that ops/drbd-fence-peer calls.</summary>
-    private static Command FencePeer(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    private static Command FencePeer(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
         var resource = new Argument<string>("RESOURCE");
         var ask = new Command("fence-peer", "Ask whether this host may write to a DRBD resource without its peer") { resource };
@@ -59,7 +59,7 @@ internal static class HookCommands
         return driver;
     }
 
-    public static async Task<int> OnAsync(Call call, string? driver)
+    public static async Task<int> OnAsync(CommandContext call, string? driver)
     {
         if (Chosen(call, driver) is not { Count: > 0 } hooks) return await RefuseAsync(call, driver);
         // The members' reports name the folders that the hook reads, and show which other hosts have a hook.
@@ -79,7 +79,7 @@ internal static class HookCommands
         });
     }
 
-    private static async Task<int> OffAsync(Call call, string? driver) => Chosen(call, driver) is { Count: > 0 } hooks
+    private static async Task<int> OffAsync(CommandContext call, string? driver) => Chosen(call, driver) is { Count: > 0 } hooks
         ? await ReportAsync(call, hooks, Decline)
         : await RefuseAsync(call, driver);
 
@@ -90,16 +90,16 @@ internal static class HookCommands
         return report;
     }
 
-    private static List<IHook> Chosen(Call call, string? driver) =>
+    private static List<IHook> Chosen(CommandContext call, string? driver) =>
         [.. AllHooks.Of(call.Terminal.Host).Where(h => h.IsHere && (driver is null || h.Driver == driver))];
 
-    private static async Task<int> RefuseAsync(Call call, string? driver)
+    private static async Task<int> RefuseAsync(CommandContext call, string? driver)
     {
         await call.Terminal.Error.WriteLineAsync($"refused: this host has no {driver ?? "libvirt and no Proxmox VE"}");
         return ExitCodes.Refused;
     }
 
-    private static async Task<int> ReportAsync(Call call, IEnumerable<IHook> hooks, Func<IHook, HookReport> act)
+    private static async Task<int> ReportAsync(CommandContext call, IEnumerable<IHook> hooks, Func<IHook, HookReport> act)
     {
         var code = ExitCodes.Ok;
         foreach (var hook in hooks)

@@ -10,7 +10,7 @@ internal static class HookStatusCommand
 {
     private static readonly JsonSerializerOptions Indented = new(ApiContract.Json) { WriteIndented = true };
 
-    public static async Task<int> RunAsync(Call call, bool json)
+    public static async Task<int> RunAsync(CommandContext call, bool json)
     {
         try
         {
@@ -19,7 +19,7 @@ internal static class HookStatusCommand
             var reports = hosts
                 .Select(h => site?.Members.FirstOrDefault(m => m.Name == h) ?? new MemberWordDto(h, "", "no answer")).ToList();
             await PrintAsync(call, reports, json);
-            return reports.Count > 0 && reports.TrueForAll(IsHealthy) ? ExitCodes.Ok : ExitCodes.NotWell;
+            return reports.Count > 0 && reports.TrueForAll(IsHealthy) ? ExitCodes.Ok : ExitCodes.NeedsAttention;
         }
         catch (NoAnswerException e)
         {
@@ -30,7 +30,7 @@ internal static class HookStatusCommand
         }
     }
 
-    private static async Task PrintAsync(Call call, IReadOnlyList<MemberWordDto> reports, bool json)
+    private static async Task PrintAsync(CommandContext call, IReadOnlyList<MemberWordDto> reports, bool json)
     {
         if (!json)
         {
@@ -45,7 +45,7 @@ internal static class HookStatusCommand
     private static bool IsHealthy(MemberWordDto host) =>
         host.Word?.Hooks is { Stale: null } hooks && hooks.Hypervisors.All(h => h.On || h.Vms == 0);
 
-    private static MemberWordDto Here(Call call)
+    private static MemberWordDto Here(CommandContext call)
     {
         var found = AllHooks.Of(call.Terminal.Host).Where(h => h.IsHere).Select(h => h.Look(null));
         var hypervisors = found.Select(h => new HookDto(h.Driver, h.IsInstalled, h.IsOn, h.Vms, h.Detail)).ToList();

@@ -10,8 +10,8 @@ internal static class HookWaiter
     /// <summary>Proxmox VE needs a second or two for each VM.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
-    /// <summary>Returns the exit code: <see cref="ExitCodes.NotWell"/> if one does not in time.</summary>
-    public static async Task<int> WaitAsync(Call call)
+    /// <summary>Returns the exit code: <see cref="ExitCodes.NeedsAttention"/> if one does not in time.</summary>
+    public static async Task<int> WaitAsync(CommandContext call)
     {
         var (clock, waiting) = (call.Terminal.Clock, new List<string>());
         for (var began = clock.GetTimestamp(); clock.GetElapsedTime(began) < Timeout; await Task.Delay(Pause, clock, call.Cancel))
@@ -25,7 +25,7 @@ internal static class HookWaiter
         var hosts = Terminal.Plain(string.Join(", ", waiting));
         await call.Terminal.Error.WriteLineAsync(
             $"actorha: protection is on, but the hook is not known to be active on {hosts}: see actorha hook status");
-        return ExitCodes.NotWell;
+        return ExitCodes.NeedsAttention;
     }
 
     private static List<string> Waiting((StatusDto Status, SiteDto? Site) now)

@@ -86,7 +86,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             case DeviceMeasured measured: _speed.Checked(measured.RoundTrip); break;
             case FenceOrdered ordered: OnOrdered(ordered, now); break;
             case TargetSeen seen: OnPeerView(newest ?? seen.View, now); break;
-            case SetDone outcome: OnCommandEnded(outcome, now); break;
+            case PowerCommandEnded outcome: OnCommandEnded(outcome, now); break;
             case PowerRead read: OnReading(read, now); break;
             case FenceTick: OnTick(now); break;
         }
@@ -159,7 +159,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         _effects.Add(Order.SwitchOn ? new SendPowerOn(Level) : new SendPowerOff(Level, Order.Switch));
     }
 
-    private void OnCommandEnded(SetDone outcome, Instant now)
+    private void OnCommandEnded(PowerCommandEnded outcome, Instant now)
     {
         _commands.End(outcome, now);
         _lastAnswer = outcome.Detail;
@@ -358,7 +358,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         if (!NeedsDeviceAlone) return;
         var call = _speed.Call(Timers);
         var report = ReportOf(FencerOutcome.Working, $"its device takes {Spans.Of(call)} for a call");
-        _effects.Add(new SayFence(report with { AllAnswered = false, NextStepBy = now + (call * 2) }));
+        _effects.Add(new ReportFence(report with { AllAnswered = false, NextStepBy = now + (call * 2) }));
     }
 
     private void FinishWithProof(OffReading first, PowerReading second, Instant now)
@@ -385,7 +385,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     {
         _isDone = true;
         _lastReport = report;
-        _effects.Add(new SayFence(report));
+        _effects.Add(new ReportFence(report));
     }
 
     private sealed record OffReading(Instant Asked, Instant Ended, PowerReading Reading);

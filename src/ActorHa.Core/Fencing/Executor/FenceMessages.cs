@@ -31,7 +31,7 @@ public sealed record PowerRead(Instant Asked, PowerReading Reading) : FenceMessa
 /// <param name="Answered">It cannot take effect later: it was acknowledged, refused, or never sent.</param>
 /// <param name="Refused">The device refused it, or it was not sent.</param>
 /// <param name="Detail">Text for the operator.</param>
-public sealed record SetDone(bool Answered, bool Refused, string Detail) : FenceMessage;
+public sealed record PowerCommandEnded(bool Answered, bool Refused, string Detail) : FenceMessage;
 
 /// <summary>How long a reading took in the newest check of the host's fencing.</summary>
 public sealed record DeviceMeasured(TimeSpan RoundTrip) : FenceMessage;
@@ -58,4 +58,4 @@ public sealed record ReadPower(int Level) : FenceEffect;
 public sealed record WakeFencer(TimeSpan After) : FenceEffect;
 
 /// <summary>Report to the decision loop.</summary>
-public sealed record SayFence(FencerReport Report) : FenceEffect;
+public sealed record ReportFence(FencerReport Report) : FenceEffect;

@@ -50,7 +50,7 @@ internal sealed class PowerCommandLog
         Count++;
     }
 
-    public void End(SetDone outcome, Instant now)
+    public void End(PowerCommandEnded outcome, Instant now)
     {
         IsInFlight = false;
         LastEnded = now;

@@ -94,7 +94,7 @@ internal static class WatchdogDrillRules
     {
         if (v.Stopping) return Abort(v.Self, "its agent stops");
         if (v.Watchdog.Condition == WatchdogCondition.Failed) return Abort(v.Self, v.Watchdog.Detail);
-        if (Copies.AnyHere(s, v)) return Abort(v.Self, "a VM may be running on it");
+        if (VmProcesses.AnyHere(s, v)) return Abort(v.Self, "a VM may be running on it");
         if (WhyNeeded(s, v, v.Self) is { } needed) return Abort(v.Self, needed);
         if (drill.Timer is { } unfed) return v.SinceLearned(drill.Unfed) > Limit(unfed) ? Late(v.Self, unfed) : null;
         if (v.Watchdog.Condition != WatchdogCondition.Live) return null;

@@ -40,7 +40,8 @@ public sealed record WatchdogDisarmed(MemberName Host, Incarnation Incarnation, 
 public sealed record FenceHalfProven(Epoch Request, MemberName Host, Incarnation Incarnation, Proof Proof) : Event
 {
     /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).Request is not { } r || r.Number != Request || r.Incarnation != Incarnation
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s.Host(Host).Request is not { } r || r.Number != Request || r.Incarnation != Incarnation
         ? s
         : s.With(Host, h => h with { Request = r with { Half = Proof, ProgressIndex = index } });
 }

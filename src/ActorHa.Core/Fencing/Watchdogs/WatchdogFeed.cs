@@ -112,7 +112,8 @@ public sealed record WatchdogFeed
     /// <summary>No write yet.</summary>
     public static readonly WatchdogFeed Empty = new();
 
-    private static readonly WatchdogOrder NoneConfigured = new(WatchdogMode.Release, null, TimeSpan.Zero, default, "no watchdog is configured");
+    private static readonly WatchdogOrder NoneConfigured =
+        new(WatchdogMode.Release, null, TimeSpan.Zero, default, "no watchdog is configured");
 
     /// <summary>Start of the last write that counts.</summary>
     public Instant? LastWrite { get; init; }
@@ -151,7 +152,8 @@ public sealed record WatchdogFeed
             // A timer that is running belongs to another program.
             if (s.Observation is { WasProtected: false }) return new(WatchdogMode.Leave, config, config.Timeout, default, "observe mode");
             // The previous agent's WatchdogArmed may still be in flight, and would be binding. After our own entry it can no longer commit.
-            if (s.Agents.GetValueOrDefault(v.Self) != v.Run) return new(WatchdogMode.Leave, config, config.Timeout, default, "the start of this agent is not recorded yet");
+            if (s.Agents.GetValueOrDefault(v.Self) != v.Run)
+                return new(WatchdogMode.Leave, config, config.Timeout, default, "the start of this agent is not recorded yet");
             return WatchdogRules.Needed(s, v)
                 ? new(WatchdogMode.Hold, config, config.Timeout, default, "to be armed")
                 : new(WatchdogMode.Release, config, config.Timeout, default, "no VM is here");

@@ -14,8 +14,10 @@ internal static class WatchdogRules
         var failed = v.Watchdog.Condition == WatchdogCondition.Failed;
         if (me.Watchdog is { } promise)
         {
-            Decision TakeBack(string rule, string because, string reason) => Decision.Record(rule, because, new WatchdogDisarmed(v.Self, me.Joined, reason));
-            if (failed) return TakeBack("watchdog-lost", $"the watchdog of {v.Self} no longer protects it: {v.Watchdog.Detail}", v.Watchdog.Detail);
+            Decision TakeBack(string rule, string because, string reason) =>
+                Decision.Record(rule, because, new WatchdogDisarmed(v.Self, me.Joined, reason));
+            if (failed)
+                return TakeBack("watchdog-lost", $"the watchdog of {v.Self} no longer protects it: {v.Watchdog.Detail}", v.Watchdog.Detail);
             if (v.Stopping) return TakeBack("watchdog-disarm", $"the agent of {v.Self} stops: its watchdog is disarmed", "the agent stops");
             if (config is null) return TakeBack("watchdog-disarm", $"{v.Self} has no watchdog any more: it is disarmed", "not configured");
             if (!Needed(s, v))
@@ -63,13 +65,15 @@ internal static class WatchdogRules
                 + "put watchdog.stop_on_reboot=0 on its command line");
     }
 
-    /// <summary>Whether the timer must run: a VM is or may be here, would come here now, or another host is about to lose its VMs.</summary>
+    /// <summary>
+    /// Whether the timer must run: a VM is or may be here, would come here now, or another host is about to lose its VMs.
+    /// </summary>
     public static bool Needed(ClusterState s, View v)
     {
         if (!v.IsHost || s.IsObserving) return false;
         // It would be no proof, and would reset the host for work on the network. What has begun here needs it until it is over.
         if (s.Maintenance is not null) return s.Derived.Seen(v).Any(vm => IsArriving(s, v, vm));
-        if (Copies.AnyHere(s, v) || s.Host(v.Self).IsInWatchdogDrill) return true;
+        if (VmProcesses.AnyHere(s, v) || s.Host(v.Self).IsInWatchdogDrill) return true;
         if (v.Stopping || !s.Host(v.Self).IsFit) return false;
         // A hook asks again and again while it waits for this.
         if (v.Now - v.StartRequestedAt < s.Config.Timers.QuorumTimeout) return true;
@@ -86,7 +90,8 @@ internal static class WatchdogRules
         foreach (var (host, _) in s.Derived.Others(v.Self))
         {
             var two = NeedsTwo(s, host);
-            if (s.Host(host).Request is not { } r || (!two && s.Config.Hosts[host].Watchdog is null && s.Host(host).Watchdog is null)) continue;
+            if (s.Host(host).Request is not { } r || (!two && s.Config.Hosts[host].Watchdog is null && s.Host(host).Watchdog is null))
+                continue;
             if (WhyNotExpired(s, v, host, r) is { } why) { no.Add(why); continue; }
             if (two && r.Half is null)
             {
@@ -101,10 +106,12 @@ internal static class WatchdogRules
             ImmutableArray<string> says =
             [
                 .. r.Half?.Says ?? [],
-                $"request {r.Number} (entry {r.Index}), watchdog of {r.Incarnation} armed in entry {promise.Index}: {promise.Timeout.TotalSeconds:0} s, fed for {promise.FeedFor.TotalSeconds:0.#} s after a write",
+                $"request {r.Number} (entry {r.Index}), watchdog of {r.Incarnation} armed in entry {promise.Index}: "
+                    + $"{promise.Timeout.TotalSeconds:0} s, fed for {promise.FeedFor.TotalSeconds:0.#} s after a write",
                 $"{v.Self} has known both for more than {wait.TotalSeconds:0.00} s",
             ];
-            Event fenced = new HostFenced(r.Number, host, r.Incarnation, new Proof(r.Half is null ? Method : $"{r.Half.Method} and {Method}", says));
+            Event fenced =
+                new HostFenced(r.Number, host, r.Incarnation, new Proof(r.Half is null ? Method : $"{r.Half.Method} and {Method}", says));
             var takes = Takeover.Takes(s.Evolve([fenced], s.Index + 1), v);
             return new Decision(
                 "watchdog-expired",
@@ -116,7 +123,8 @@ internal static class WatchdogRules
     }
 
     /// <summary>Whether two proofs are required. The policy applies only to a host that owns VMs.</summary>
-    public static bool NeedsTwo(ClusterState s, MemberName host) => s.Config.Policies.RequireTwoProofs && s.Vms.Values.Any(vm => vm.Owner?.Host == host);
+    public static bool NeedsTwo(ClusterState s, MemberName host) =>
+        s.Config.Policies.RequireTwoProofs && s.Vms.Values.Any(vm => vm.Owner?.Host == host);
 
     /// <summary>Records the device's proof as the first of two.</summary>
     public static Decision? Half(MemberName host, FenceRequest r, FencerReport report, Proof proof) => r.Half is not null ? null

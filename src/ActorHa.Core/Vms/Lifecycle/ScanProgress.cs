@@ -60,6 +60,6 @@ internal sealed class ScanProgress
     {
         if (search <= AnsweredSearch || _awaitsScan) return;
         _awaitsScan = true;
-        effects.Add(new LookForVm());
+        effects.Add(new ScanForVm());
     }
 }

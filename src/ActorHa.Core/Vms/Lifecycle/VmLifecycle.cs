@@ -75,8 +75,8 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
         switch (message)
         {
             case VmOrdered ordered: OnOrdered(ordered.Order, now); break;
-            case VmLooked scan: OnScanned(scan, now); break;
-            case VmNotSeen failure: OnScanFailed(failure.Why, now); break;
+            case VmScanned scan: OnScanned(scan, now); break;
+            case VmScanFailed failure: OnScanFailed(failure.Why, now); break;
             case VmStarted start: OnStarted(start, now); break;
             case VmStopped stop: OnStopped(stop, now); break;
             case VmEnded end: OnEnded(end, now); break;
@@ -92,7 +92,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
         _orders.Replace(order);
     }
 
-    private void OnScanned(VmLooked scan, Instant now)
+    private void OnScanned(VmScanned scan, Instant now)
     {
         _scans.OnScanEnded(hasFailed: false);
         if (!_orders.IsIdle || IsOutdated(scan)) return;
@@ -111,7 +111,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     }
 
     /// <summary>A scan that did not begin after the current observation may have missed that change.</summary>
-    private bool IsOutdated(VmLooked scan)
+    private bool IsOutdated(VmScanned scan)
     {
         if (scan.Asked < _migratedAt) return true;
         return _hasReported ? scan.Asked <= Seen.Since : scan.Asked < Seen.Since;
@@ -204,7 +204,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     private void OnPoll()
     {
         _scans.OnPollDue();
-        if (NeedsPolling) _effects.Add(new LookForVm());
+        if (NeedsPolling) _effects.Add(new ScanForVm());
     }
 
     private void NoteMigratedAway()
@@ -294,7 +294,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
         if (complete with { Since = Seen.Since } == Seen) return;
         Seen = complete;
         _hasReported = true;
-        _effects.Add(new SayVm(complete));
+        _effects.Add(new ReportVm(complete));
     }
 
     private VmObservation Complete(VmObservation seen)

@@ -9,7 +9,7 @@ public abstract record VmMessage;
 public sealed record VmOrdered(VmOrder Order) : VmMessage;
 
 /// <summary>The hypervisor was searched, beginning at that time: the process found, or none.</summary>
-public sealed record VmLooked(int? Pid, Epoch? Epoch, Instant Asked) : VmMessage
+public sealed record VmScanned(int? Pid, Epoch? Epoch, Instant Asked) : VmMessage
 {
     /// <summary>What the hypervisor was doing to the VM just before.</summary>
     public VmActivity Activity { get; init; } = VmActivity.None;
@@ -19,7 +19,7 @@ public sealed record VmLooked(int? Pid, Epoch? Epoch, Instant Asked) : VmMessage
 public sealed record VmMigrated(long Id, MigrationStep Step, MigrationAnswer Answer) : VmMessage;
 
 /// <summary>The hypervisor does not answer.</summary>
-public sealed record VmNotSeen(string Why) : VmMessage;
+public sealed record VmScanFailed(string Why) : VmMessage;
 
 /// <summary>A start has ended.</summary>
 public sealed record VmStarted(Epoch Epoch, bool Started, int Pid, string Detail) : VmMessage
@@ -89,7 +89,7 @@ public sealed record MigrateVm(MigrationOrder Order) : VmEffect;
 public sealed record PollVm(TimeSpan After) : VmEffect;
 
 /// <summary>Search this host's processes now.</summary>
-public sealed record LookForVm : VmEffect;
+public sealed record ScanForVm : VmEffect;
 
 /// <summary>Stop the process until drained.</summary>
 public sealed record StopVm(TimeSpan Grace) : VmEffect;
@@ -98,4 +98,4 @@ public sealed record StopVm(TimeSpan Grace) : VmEffect;
 public sealed record WakeVm(TimeSpan After) : VmEffect;
 
 /// <summary>Report the observation to the decision loop.</summary>
-public sealed record SayVm(VmObservation Seen) : VmEffect;
+public sealed record ReportVm(VmObservation Seen) : VmEffect;

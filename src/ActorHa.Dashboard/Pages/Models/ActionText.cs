@@ -36,17 +36,17 @@ internal static class ActionText
     };
 
     /// <summary>How far an action is that was recorded in this entry.</summary>
-    public static (Label Label, string Sentence) Progress(DashboardAction a, StatusDto status, long entry)
+    public static (StatusLabel Label, string Sentence) Progress(DashboardAction a, StatusDto status, long entry)
     {
         if (status.Index < entry) return Until(false, "", $"{status.Member} has not read the entry yet");
         var (vm, host) = (status.Vms.FirstOrDefault(vm => vm.Name == a.Vm), status.Members.FirstOrDefault(m => m.Name == a.Host));
         var staying = status.Vms.Where(one => one.Host == a.Host || one.Move is not null).Select(one => one.Name).ToList();
         var waits = string.Concat(status.Refusals.Where(r => r.Subject == a.Host).Select(r => $"; {r.Because}"));
-        var ofVm = vm is null ? $"There is no VM {a.Vm}" : $"{a.Vm}: {Wording.LabelOf(vm).Text}; {vm.Reason}".TrimEnd(';', ' ');
+        var ofVm = vm is null ? $"There is no VM {a.Vm}" : $"{a.Vm}: {PageText.LabelOf(vm).Text}; {vm.Reason}".TrimEnd(';', ' ');
         return a.Kind switch
         {
             Move when vm is { State: VmState.Active, Move: null } && vm.Host != a.Host =>
-                (new("Not done", Tone.Bad), $"{a.Vm} runs on {vm.Host}"),
+                (new("Not done", StatusTone.Bad), $"{a.Vm} runs on {vm.Host}"),
             Move or Start => Until(vm is { State: VmState.Active, Move: null }, $"{a.Vm} runs on {vm?.Host}", ofVm),
             Stop => Until(vm?.State == VmState.Stopped, $"{a.Vm} is stopped", ofVm),
             Protect => Until(host?.Unmanaged?.Any(guest => guest.Id == a.Vm) != true, $"{a.Vm} was added", $"{a.Host} is adding it"),
@@ -58,6 +58,6 @@ internal static class ActionText
         };
     }
 
-    private static (Label, string) Until(bool isDone, string done, string meanwhile) =>
-        isDone ? (new("Done", Tone.Good), done) : (new Label("Under way", Tone.Warn), meanwhile);
+    private static (StatusLabel, string) Until(bool isDone, string done, string meanwhile) =>
+        isDone ? (new("Done", StatusTone.Good), done) : (new StatusLabel("Under way", StatusTone.Warn), meanwhile);
 }

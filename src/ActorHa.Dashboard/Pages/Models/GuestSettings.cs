@@ -10,7 +10,7 @@ internal static class GuestSettings
         (string Key, string Value)[] all =
         [
             ("driver", vm.Driver),
-            ("memory", $"{Wording.Memory(vm.MemoryMb)} reserved on its host, including the hypervisor's overhead"),
+            ("memory", $"{PageText.Memory(vm.MemoryMb)} reserved on its host, including the hypervisor's overhead"),
             ("priority", $"{vm.Priority}"),
             ("hosts", vm.Hosts.IsEmpty ? "all" : List(vm.Hosts)),
             ("failover", YesOrNo(vm.Failover)),

@@ -5,7 +5,7 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Fencing.FenceAgent;
 
 /// <summary>Checks whether a fence agent could fence, without switching anything.</summary>
-internal sealed class FenceAgentCheck(FenceAgentUnit unit, FenceAgentPlug plug)
+internal sealed class FenceAgentCheck(FenceAgentRunner unit, FenceAgentPlug plug)
 {
     /// <summary>A vCenter lists thousands of machines.</summary>
     private const int MaxList = 1024 * 1024;
@@ -21,7 +21,7 @@ internal sealed class FenceAgentCheck(FenceAgentUnit unit, FenceAgentPlug plug)
 
         var (metadata, why) = await unit.MetadataAsync(timeout, cancel);
         if (metadata is null) return Not(why);
-        var judgement = BelievedAgents.Of(agent);
+        var judgement = TrustedFenceAgents.Of(agent);
         var problems = metadata.Problems(unit.Options, plug.Id).ToList();
         if (!judgement.Believed && !unit.Options.TrustOff)
             problems.Add($"it cannot prove a host off: it {judgement.Why} (trust-off = yes would trust it anyway)");
@@ -52,8 +52,8 @@ internal sealed class FenceAgentCheck(FenceAgentUnit unit, FenceAgentPlug plug)
         if (!lists && !metadata.Actions.Contains("monitor")) return null;
         var action = lists ? "list" : "monitor";
         var run = await unit.AskAsync(action, plug.Id, timeout, cancel, MaxList);
-        if (run is not { End: RunEnd.Exited, ExitCode: 0 }) return $"{action} fails: {unit.Say(run)}";
-        if (!lists || plug.Id == FenceAgentUnit.OnlyPlug) return null;
+        if (run is not { End: FenceProgramOutcome.Exited, ExitCode: 0 }) return $"{action} fails: {unit.Describe(run)}";
+        if (!lists || plug.Id == FenceAgentRunner.OnlyPlug) return null;
         // "plug,alias", a line each. Agents that offer the action but cannot list print a sentence without a comma.
         var rows = run.Output.Split('\n')
             .Where(l => l.Contains(',', StringComparison.Ordinal))

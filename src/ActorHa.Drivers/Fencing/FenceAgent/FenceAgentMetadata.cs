@@ -11,7 +11,7 @@ namespace ActorHa.Drivers.Fencing.FenceAgent;
 internal sealed class FenceAgentMetadata
 {
     /// <summary>The size limit. The longest metadata of Debian's agents is less than a tenth of it.</summary>
-    public const int MostBytes = 256 * 1024;
+    public const int MaxBytes = 256 * 1024;
 
     private static readonly string[] Flags = ["1", "yes", "on", "true", "0", "no", "off", "false"];
 
@@ -36,7 +36,7 @@ internal sealed class FenceAgentMetadata
         {
             DtdProcessing = DtdProcessing.Prohibit,
             XmlResolver = null,
-            MaxCharactersInDocument = MostBytes,
+            MaxCharactersInDocument = MaxBytes,
             CloseInput = true,
         };
         try
@@ -81,17 +81,17 @@ internal sealed class FenceAgentMetadata
     /// </summary>
     private string? PlugProblem(FenceAgentOptions options, string plug)
     {
-        var named = plug != FenceAgentUnit.OnlyPlug;
+        var named = plug != FenceAgentRunner.OnlyPlug;
         var parameter = Find("plug");
         if (parameter is null)
-            return named ? $"its device has one plug only: plug = \"{FenceAgentUnit.OnlyPlug}\", not {plug}" : null;
+            return named ? $"its device has one plug only: plug = \"{FenceAgentRunner.OnlyPlug}\", not {plug}" : null;
         if (parameter.Required || Find("port_as_ip") is null)
             return named ? null : "the plug must be named";
         var addressed = options.Options.Any(o => IsSame(o.Key, "port_as_ip")
             && Flags.Take(4).Contains(o.Value, StringComparer.OrdinalIgnoreCase));
         if (addressed == named) return null;
         return named
-            ? $"its device has one plug only: plug = \"{FenceAgentUnit.OnlyPlug}\", not {plug} "
+            ? $"its device has one plug only: plug = \"{FenceAgentRunner.OnlyPlug}\", not {plug} "
                 + "(or the device's address, with port_as_ip = 1)"
             : "with port_as_ip the plug is the device's address";
     }

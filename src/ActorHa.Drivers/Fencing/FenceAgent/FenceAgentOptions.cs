@@ -10,10 +10,10 @@ namespace ActorHa.Drivers.Fencing.FenceAgent;
 /// <param name="Agent">Name of the program: <c>fence_ipmilan</c>.</param>
 /// <param name="Options">The agent's options besides action, plug and secrets.</param>
 /// <param name="Secrets">Names of the options whose values are secrets.</param>
-/// <param name="Patience">Time that one run of the agent may take; then it is killed.</param>
+/// <param name="Timeout">Time that one run of the agent may take; then it is killed.</param>
 /// <param name="TrustOff">Whether "off" counts as proof even though the agent is not in the table of trusted agents.</param>
 public sealed record FenceAgentOptions(
-    string Agent, ImmutableSortedDictionary<string, string> Options, ImmutableArray<string> Secrets, TimeSpan Patience, bool TrustOff)
+    string Agent, ImmutableSortedDictionary<string, string> Options, ImmutableArray<string> Secrets, TimeSpan Timeout, bool TrustOff)
 {
     /// <summary>The prefix of the options that are passed to the agent itself.</summary>
     public const string Prefix = "option.";
@@ -64,8 +64,8 @@ public sealed record FenceAgentOptions(
     private static TimeSpan Time(string text) =>
         text.EndsWith('s')
         && double.TryParse(text.AsSpan(..^1), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
-        && seconds > 0 && seconds <= FenceAgentStamp.LongestLife.TotalSeconds
+        && seconds > 0 && seconds <= FenceAgentStamp.MaxRunTime.TotalSeconds
             ? TimeSpan.FromSeconds(seconds)
             : throw new FormatException(
-                $"'{text}' is not a valid patience (timeout): more than 0s, at most {FenceAgentStamp.LongestLife.TotalSeconds:0}s");
+                $"'{text}' is not a valid patience (timeout): more than 0s, at most {FenceAgentStamp.MaxRunTime.TotalSeconds:0}s");
 }

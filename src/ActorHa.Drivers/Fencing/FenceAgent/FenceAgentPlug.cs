@@ -11,10 +11,10 @@ namespace ActorHa.Drivers.Fencing.FenceAgent;
 /// </summary>
 public sealed partial class FenceAgentPlug : IFenceDevice
 {
-    private readonly FenceAgentUnit _unit;
+    private readonly FenceAgentRunner _unit;
     private readonly FenceAgentCheck _check;
 
-    internal FenceAgentPlug(FenceAgentUnit unit, string plug)
+    internal FenceAgentPlug(FenceAgentRunner unit, string plug)
     {
         (_unit, Id) = (unit, plug);
         _check = new(unit, this);
@@ -40,14 +40,14 @@ public sealed partial class FenceAgentPlug : IFenceDevice
     {
         var run = await _unit.AskAsync("status", Id, patience, cancel);
         PowerReading Unknown(string why) => PowerReading.Unknown($"{_unit.Options.Agent}: {why}");
-        if (run.End != RunEnd.Exited || run.ExitCode is not (0 or 2)) return Unknown(_unit.Say(run));
+        if (run.End != FenceProgramOutcome.Exited || run.ExitCode is not (0 or 2)) return Unknown(_unit.Describe(run));
         var words = StatusLine().Matches(run.Output).Select(m => m.Groups[1].Value.ToUpperInvariant()).Distinct().ToArray();
         switch (run.ExitCode, words)
         {
             case (0, ["ON"]):
                 return new(Power.On, Source, $"{_unit.Options.Agent}: Status: ON");
             case (2, ["OFF"]):
-                var judgement = BelievedAgents.Of(_unit.Options.Agent);
+                var judgement = TrustedFenceAgents.Of(_unit.Options.Agent);
                 return judgement.Believed ? new(Power.Off, Source, $"{_unit.Options.Agent}: Status: OFF")
                     : _unit.Options.TrustOff ? new(Power.Off, Source, $"{_unit.Options.Agent}: Status: OFF, trusted only by trust-off")
                     : Unknown($"Status: OFF, but it {judgement.Why}: not accepted as proof");
@@ -84,19 +84,19 @@ public sealed partial class FenceAgentPlug : IFenceDevice
     public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
         CheckAsync(hostMacs, patience, cancel);
 
-    /// <summary>Does nothing, because all plugs share their <see cref="FenceAgentUnit"/>.</summary>
+    /// <summary>Does nothing, because all plugs share their <see cref="FenceAgentRunner"/>.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    private SwitchAnswer Answer(FenceRun run) => new(
+    private SwitchAnswer Answer(FenceProgramRun run) => new(
         run switch
         {
-            { End: RunEnd.NotStarted } => SwitchResult.NotSent,
-            { End: RunEnd.Exited, ExitCode: 0 } => SwitchResult.Answered,
+            { End: FenceProgramOutcome.NotStarted } => SwitchResult.NotSent,
+            { End: FenceProgramOutcome.Exited, ExitCode: 0 } => SwitchResult.Answered,
             // This includes the exit codes 126 and 127. From timeout and unshare they mean that the agent never ran. But a shell agent can
             // return them after it has sent the command, if a later program is missing or it passes on ssh's exit code.
             _ => SwitchResult.Unanswered,
         },
-        $"{_unit.Options.Agent}: {_unit.Say(run)}");
+        $"{_unit.Options.Agent}: {_unit.Describe(run)}");
 
     private string? Option(string name) => _unit.Options.Options.GetValueOrDefault(name);
 

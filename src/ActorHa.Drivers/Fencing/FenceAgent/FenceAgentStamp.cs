@@ -7,7 +7,7 @@ namespace ActorHa.Drivers.Fencing.FenceAgent;
 /// three local ones:
 /// 1. No process gets its command later than <see cref="LatestStart"/> after the stamp.
 /// 2. No process runs longer than its timeout.
-/// 3. The kernel retransmits a dead process's data for at most <see cref="Orphan"/>.
+/// 3. The kernel retransmits a dead process's data for at most <see cref="OrphanRetransmitTime"/>.
 /// </summary>
 /// <param name="TakenAt">When the stamp was taken, on the driver's monotonic clock.</param>
 public sealed record FenceAgentStamp(long TakenAt) : SwitchStamp
@@ -16,13 +16,13 @@ public sealed record FenceAgentStamp(long TakenAt) : SwitchStamp
     public static readonly TimeSpan LatestStart = TimeSpan.FromSeconds(20);
 
     /// <summary>The longest time that an agent's process may run.</summary>
-    public static readonly TimeSpan LongestLife = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan MaxRunTime = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// How long Linux retransmits what a dead process has written to a TCP connection: 8 retries, with a delay that doubles from 0.2 s
     /// (tcp_orphan_retries in the kernel's ip-sysctl).
     /// </summary>
-    public static readonly TimeSpan Orphan = TimeSpan.FromSeconds(102);
+    public static readonly TimeSpan OrphanRetransmitTime = TimeSpan.FromSeconds(102);
 
     /// <summary>Sends a power-off command, unless the stamp is too old.</summary>
     /// <param name="stamp">The stamp.</param>

@@ -6,7 +6,7 @@ namespace ActorHa.Drivers.Fencing.Http;
 /// <summary>
 /// Limits the power-off commands of one fence: none is sent later than <see cref="HttpFenceDevice.LatestCommand"/> after the stamp.
 /// </summary>
-internal sealed record HttpStamp(long TakenAt) : SwitchStamp;
+internal sealed record HttpPowerOffStamp(long TakenAt) : SwitchStamp;
 
 /// <summary>The base class of HTTP fence devices. It runs one exchange at a time with a timeout, and returns failures as results.</summary>
 public abstract class HttpFenceDevice : IFenceDevice
@@ -38,13 +38,13 @@ public abstract class HttpFenceDevice : IFenceDevice
         InTurnAsync(ReadAsync, PowerReading.Unknown, patience, cancel);
 
     /// <inheritdoc/>
-    public SwitchStamp? Stamp() => new HttpStamp(Time.GetTimestamp());
+    public SwitchStamp? Stamp() => new HttpPowerOffStamp(Time.GetTimestamp());
 
     /// <inheritdoc/>
     public async Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel)
     {
         if (stamp is null) return new(SwitchResult.NotSent, "no stamp: nothing would limit how long this command can still take effect");
-        if (stamp is not HttpStamp(var taken))
+        if (stamp is not HttpPowerOffStamp(var taken))
             throw new ArgumentException($"a stamp of another driver: {stamp.GetType().Name}", nameof(stamp));
         return await SwitchAsync(on: false, () => Time.GetElapsedTime(taken) <= LatestCommand, patience, cancel);
     }
@@ -118,7 +118,7 @@ public abstract class HttpFenceDevice : IFenceDevice
             hasTurn = true;
             return await exchange(limit.Token);
         }
-        catch (DeviceException e)
+        catch (FenceDeviceException e)
         {
             return failed($"{Name}: {e.Message}");
         }

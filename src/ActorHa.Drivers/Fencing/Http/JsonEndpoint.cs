@@ -7,7 +7,7 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Fencing.Http;
 
 /// <summary>A device has not answered, or not as it must. The message is for people, and holds no secret.</summary>
-internal sealed class DeviceException(string message) : Exception(PlainText.Short(message))
+internal sealed class FenceDeviceException(string message) : Exception(PlainText.Short(message))
 {
     /// <summary>The device has received the request, but its answer was cut short.</summary>
     public bool IsBrokenAnswer { get; init; }
@@ -25,7 +25,7 @@ internal sealed class JsonEndpoint : IDisposable
     private const int MaxAnswerBytes = 512 << 10, MaxRedirects = 3;
 
     private readonly HttpClient _http;
-    private readonly DeviceTls? _tls;
+    private readonly FenceDeviceTls? _tls;
 
     /// <param name="address">Its scheme, address and port.</param>
     /// <param name="options">The device's options, which say how its certificate is trusted.</param>
@@ -58,31 +58,31 @@ internal sealed class JsonEndpoint : IDisposable
         options.GetValueOrDefault(name) ?? throw new FormatException($"the option {name} is missing");
 
     /// <summary>Sends one request, with the same method and body wherever it is redirected to (DSP0266 requires that).</summary>
-    /// <exception cref="DeviceException">There is no answer.</exception>
+    /// <exception cref="FenceDeviceException">There is no answer.</exception>
     public async Task<JsonAnswer> SendAsync(
         HttpMethod method, string? path, object? body, CancellationToken cancel, Action<HttpRequestHeaders>? add = null)
     {
         // Paths come from the device. One that led to another server would leak the session's token.
         if (path is not ['/', not ('/' or '\\'), ..] || !Uri.TryCreate(_http.BaseAddress, path, out var target))
-            throw new DeviceException("it names no usable path");
+            throw new FenceDeviceException("it names no usable path");
         for (var redirects = 0; redirects <= MaxRedirects; redirects++)
         {
             var answer = await ExchangeAsync(method, target, body, add, cancel);
             if ((int)answer.Status is not (301 or 302 or 307 or 308) || answer.Headers.Location is not { } location) return answer;
             target = Followed(target, location);
         }
-        throw new DeviceException($"it redirects more than {MaxRedirects} times");
+        throw new FenceDeviceException($"it redirects more than {MaxRedirects} times");
     }
 
     public void Dispose() => _http.Dispose();
 
     private static Uri Followed(Uri from, Uri location)
     {
-        if (!Uri.TryCreate(from, location, out var to)) throw new DeviceException("it redirects to no usable address");
+        if (!Uri.TryCreate(from, location, out var to)) throw new FenceDeviceException("it redirects to no usable address");
         var server = to.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped);
         if (server == from.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)) return to;
         var wantsTls = from.Scheme == Uri.UriSchemeHttp && to.Scheme == Uri.UriSchemeHttps;
-        throw new DeviceException($"it redirects to {server}{(wantsTls ? ": set https = yes" : ", which is another server")}");
+        throw new FenceDeviceException($"it redirects to {server}{(wantsTls ? ": set https = yes" : ", which is another server")}");
     }
 
     private async Task<JsonAnswer> ExchangeAsync(
@@ -98,7 +98,7 @@ internal sealed class JsonEndpoint : IDisposable
         {
             using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
             var bytes = await BodyAsync(answer, cancel);
-            DeviceTrace.Http(method, target, answer, bytes);
+            FenceDeviceTrace.Http(method, target, answer, bytes);
             return new(answer.StatusCode, Parse(bytes), answer.Headers);
         }
         catch (HttpRequestException e)
@@ -106,12 +106,12 @@ internal sealed class JsonEndpoint : IDisposable
             var why = e.HttpRequestError == HttpRequestError.SecureConnectionError ? _tls?.Explain(e) : null;
             var isBroken = e.HttpRequestError is HttpRequestError.ResponseEnded or HttpRequestError.InvalidResponse
                 || (e.HttpRequestError == HttpRequestError.Unknown && e.InnerException is IOException);
-            throw new DeviceException(why ?? e.GetBaseException().Message) { IsBrokenAnswer = isBroken };
+            throw new FenceDeviceException(why ?? e.GetBaseException().Message) { IsBrokenAnswer = isBroken };
         }
         // HttpClient does not wrap the error of a connection that is reset as soon as it is made.
         catch (SocketException e)
         {
-            throw new DeviceException(e.Message);
+            throw new FenceDeviceException(e.Message);
         }
     }
 

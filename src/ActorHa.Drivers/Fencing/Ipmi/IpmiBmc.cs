@@ -18,7 +18,7 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
     private const string NotInPresentState = "rsp=0xd5";
 
     private readonly IpmiTool _tool = new(options, address, password);
-    private readonly OneAtATime _sessions = new();
+    private readonly FenceDeviceGate _sessions = new();
     private readonly PasswordHint _hint = new([password]);
     private volatile HostHardware? _host;
 
@@ -74,25 +74,25 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
     }
 
     /// <summary>The data of each answer. ipmitool prints up to 16 bytes on a line.</summary>
-    private static List<byte[]> Answers(FenceRun run) =>
+    private static List<byte[]> Answers(FenceProgramRun run) =>
     [
         .. from line in run.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
         let digits = line.Replace(" ", "", StringComparison.Ordinal)
         select digits.Length % 2 == 0 && digits.All(char.IsAsciiHexDigit) ? Convert.FromHexString(digits) : [],
     ];
 
-    private PowerReading ReadingOf(FenceRun run)
+    private PowerReading ReadingOf(FenceProgramRun run)
     {
-        if (run is not { End: RunEnd.Exited, ExitCode: 0 }) return PowerReading.Unknown($"{Name}: {_tool.WhyFailed(run)}");
+        if (run is not { End: FenceProgramOutcome.Exited, ExitCode: 0 }) return PowerReading.Unknown($"{Name}: {_tool.WhyFailed(run)}");
         if (Answers(run) is not [.., { Length: 3 or 4 } status]) return PowerReading.Unknown($"{Name}: its answer is no chassis status");
         var isOn = (status[0] & 1) == 1;
         return new(isOn ? Power.On : Power.Off, Name, $"{Name}: the power is {(isOn ? "on" : "off")}");
     }
 
-    private async Task<FenceRun> AskAsync(string commands, TimeSpan timeout, CancellationToken cancel)
+    private async Task<FenceProgramRun> AskAsync(string commands, TimeSpan timeout, CancellationToken cancel)
     {
         var run = await _sessions.AskAsync(Timeout(timeout), (left, limit) => _tool.RunAsync(() => commands, left, limit), cancel);
-        return DeviceTrace.Agent(commands.TrimEnd().Replace("\n", "; ", StringComparison.Ordinal), run);
+        return FenceDeviceTrace.Agent(commands.TrimEnd().Replace("\n", "; ", StringComparison.Ordinal), run);
     }
 
     /// <summary>A failed login counts as unanswered, so that the fencer goes on to the next level.</summary>
@@ -100,11 +100,12 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
     {
         var sessionTimeout = Timeout(timeout);
         var run = await _sessions.SwitchAsync(sessionTimeout, limit => _tool.RunAsync(command, sessionTimeout, limit), cancel);
-        var isAnswered = run.End == RunEnd.Exited && (run.ExitCode == 0 || IpmiTool.Says(run, NotInPresentState));
+        var isAnswered = run.End == FenceProgramOutcome.Exited && (run.ExitCode == 0 || IpmiTool.Says(run, NotInPresentState));
         if (isAnswered) return new(SwitchResult.Answered, $"{Name}: the BMC has answered the command");
-        return new(run.End == RunEnd.NotStarted ? SwitchResult.NotSent : SwitchResult.Unanswered, $"{Name}: {_tool.WhyFailed(run)}");
+        return new(
+            run.End == FenceProgramOutcome.NotStarted ? SwitchResult.NotSent : SwitchResult.Unanswered, $"{Name}: {_tool.WhyFailed(run)}");
     }
 
     private TimeSpan Timeout(TimeSpan timeout) =>
-        TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, options.Timeout.Ticks, FenceAgentStamp.LongestLife.Ticks));
+        TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, options.Timeout.Ticks, FenceAgentStamp.MaxRunTime.Ticks));
 }

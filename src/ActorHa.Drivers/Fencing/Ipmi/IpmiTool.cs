@@ -26,16 +26,16 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
     /// <param name="commands">Gives their lines when the process waits for them; null = send none.</param>
     /// <param name="timeout">For all of it.</param>
     /// <param name="cancel">Kills the process.</param>
-    internal async Task<FenceRun> RunAsync(Func<string?> commands, TimeSpan timeout, CancellationToken cancel)
+    internal async Task<FenceProgramRun> RunAsync(Func<string?> commands, TimeSpan timeout, CancellationToken cancel)
     {
         var began = Stopwatch.GetTimestamp();
         var run = await OnceAsync();
         return options.Cipher is null && RefusesCipher(run) ? await OnceAsync() : run;
 
-        async Task<FenceRun> OnceAsync()
+        async Task<FenceProgramRun> OnceAsync()
         {
             var left = timeout - Stopwatch.GetElapsedTime(began);
-            var once = await FenceRun.RunAsync(options.Program, commands, left, MaxOutput, cancel, Complete);
+            var once = await FenceProgramRun.RunAsync(options.Program, commands, left, MaxOutput, cancel, Complete);
             _hasLoggedIn |= Says(once, "RAW REQ");
             // Some BMCs offer a suite that they then cannot use (ipmitool issue 363), so any failure counts until one has worked.
             var isInDoubt = RefusesCipher(once) || !_hasLoggedIn;
@@ -45,9 +45,9 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
     }
 
     /// <summary>Why a run has failed. Only with <c>-v</c> does ipmitool tell a wrong password from a BMC that is silent.</summary>
-    internal string WhyFailed(FenceRun run)
+    internal string WhyFailed(FenceProgramRun run)
     {
-        if (run.End is RunEnd.NotStarted or RunEnd.Flooded) return run.Why;
+        if (run.End is FenceProgramOutcome.NotStarted or FenceProgramOutcome.Flooded) return run.Why;
         if (Says(run, "RAKP 2 HMAC is invalid", "invalid integrity check value"))
             return $"the BMC refuses the password of {options.User}";
         if (Says(run, "unauthorized name")) return $"the BMC does not know the user {options.User}, or has disabled it for IPMI over LAN";
@@ -56,16 +56,16 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
             return $"the BMC does not give {options.User} the privilege {options.Privilege}";
         if (RefusesCipher(run)) return $"the BMC refuses {(options.Cipher is { } own ? $"cipher suite {own}" : "cipher suites 17 and 3")}";
         if (Says(run, "does not support IPMI v2")) return "the BMC only has IPMI 1.5: use the fence agent fence_ipmilan";
-        if (run.End == RunEnd.Killed || Says(run, "Get Auth Capabilities error", "no response"))
+        if (run.End == FenceProgramOutcome.Killed || Says(run, "Get Auth Capabilities error", "no response"))
             return "the BMC does not answer: it has no power or no network, or IPMI over LAN is turned off";
         return PlainText.Short($"ipmitool says: {run.Errors.TrimEnd().Split('\n')[^1]}");
     }
 
-    internal static bool Says(FenceRun run, params string[] texts) =>
+    internal static bool Says(FenceProgramRun run, params string[] texts) =>
         texts.Any(text => run.Errors.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Whether the BMC has refused to open the session. No password was tried, and no command was sent.</summary>
-    private static bool RefusesCipher(FenceRun run) =>
+    private static bool RefusesCipher(FenceProgramRun run) =>
         Says(run, "Error in open session response message", "is not what we requested")
         && Says(run, "Unable to establish")
         && !Says(run, "insufficient resources");

@@ -16,14 +16,14 @@ public sealed record ModularServerStamp(EngineMoment Moment, long TakenAt) : Swi
 public sealed class ModularServerDevice : IFenceDevice
 {
     private readonly ModularServerChassis _chassis;
-    private readonly SlotCheck _check;
+    private readonly BladeSlotCheck _check;
     private readonly int _slot;
 
     internal ModularServerDevice(ModularServerChassis chassis, int slot)
     {
         _chassis = chassis;
         _slot = slot;
-        _check = new SlotCheck(chassis, slot, ReadAsync);
+        _check = new BladeSlotCheck(chassis, slot, ReadAsync);
     }
 
     /// <inheritdoc/>
@@ -35,10 +35,10 @@ public sealed class ModularServerDevice : IFenceDevice
     /// </summary>
     public async Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel)
     {
-        var objects = new[] { ChassisObjects.Presence(_slot), ChassisObjects.PowerLed(_slot), ChassisObjects.Serial };
+        var objects = new[] { ModularServerMib.Presence(_slot), ModularServerMib.PowerLed(_slot), ModularServerMib.Serial };
         var answer = await _chassis.Manager.GetAsync(objects, patience, cancel);
-        if (answer is SnmpAnswer.Response response) DeviceTrace.Snmp(response.Binds);
-        return ChassisObjects.Read(answer, _chassis.Options.Serial);
+        if (answer is SnmpAnswer.Response response) FenceDeviceTrace.Snmp(response.Binds);
+        return ModularServerMib.Read(answer, _chassis.Options.Serial);
     }
 
     /// <inheritdoc/>
@@ -67,7 +67,7 @@ public sealed class ModularServerDevice : IFenceDevice
             throw new ArgumentException($"a stamp of another driver: {stamp.GetType().Name}", nameof(stamp));
         if (WhyStampExpired(takenAt) is { } why) return NotSent(why);
 
-        return SwitchAsync(ChassisObjects.SwitchOff, moment, patience, WhyNotSend, cancel);
+        return SwitchAsync(ModularServerMib.SwitchOff, moment, patience, WhyNotSend, cancel);
 
         string? WhyNotSend() => WhyStampExpired(takenAt) ?? WhyTimedOut(calledAt, patience);
 
@@ -76,7 +76,7 @@ public sealed class ModularServerDevice : IFenceDevice
 
     /// <summary>Sends "on", with the chassis' current time.</summary>
     public Task<SwitchAnswer> PowerOnAsync(TimeSpan patience, CancellationToken cancel) =>
-        SwitchAsync(ChassisObjects.SwitchOn, at: null, patience, whyNot: null, cancel);
+        SwitchAsync(ModularServerMib.SwitchOn, at: null, patience, whyNot: null, cancel);
 
     /// <summary>
     /// Checks that the power can be read, that the slot has the host's MAC addresses, and that the user may write to the identify lamp.
@@ -105,7 +105,7 @@ public sealed class ModularServerDevice : IFenceDevice
     private async Task<SwitchAnswer> SwitchAsync(
         int value, EngineMoment? at, TimeSpan timeout, Func<string?>? whyNot, CancellationToken cancel)
     {
-        var bind = new VarBind(ChassisObjects.PowerLed(_slot), new SnmpValue.Integer(value));
+        var bind = new VarBind(ModularServerMib.PowerLed(_slot), new SnmpValue.Integer(value));
         var answer = await _chassis.Manager.SetAsync([bind], at, timeout, whyNot, cancel);
         return answer switch
         {

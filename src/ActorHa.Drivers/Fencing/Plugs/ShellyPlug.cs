@@ -44,18 +44,21 @@ public sealed class ShellyPlug : SmartPlug
         return new(answer.Status == HttpStatusCode.Unauthorized ? SwitchResult.Refused : SwitchResult.Unanswered, $"{Name}: {Why(answer)}");
     }
 
-    private protected override async IAsyncEnumerable<BadSetting> BadSettingsAsync([EnumeratorCancellation] CancellationToken cancel)
+    private protected override async IAsyncEnumerable<HarmfulPlugSetting> BadSettingsAsync(
+        [EnumeratorCancellation] CancellationToken cancel)
     {
         var config = await CallAsync($"Switch.GetConfig?id={_id}", cancel);
         var start = config.At("initial_state").Text();
-        if (start == "off") yield return new("it stays off after a power failure: set initial_state to restore_last", Harm.LeavesHostOff);
+        if (start == "off")
+            yield return new("it stays off after a power failure: set initial_state to restore_last", PlugSettingHarm.LeavesHostOff);
         else if (start != "restore_last") yield return new("it may switch on when it restarts: set initial_state to restore_last");
         foreach (var timer in Timers.Where(timer => config.At(timer).Truth() == true))
             yield return new($"its timer {timer} would switch the host: turn it off");
         var jobs = (await CallAsync("Schedule.List", cancel, isOptional: true)).At("jobs").Items().FindAll(IsActive);
         var calls = jobs.SelectMany(job => job.At("calls").Items()).ToList();
         if (!calls.TrueForAll(IsUpdate)) yield return new("a schedule would switch the host: disable it");
-        if (calls.Exists(IsUpdate)) yield return new("it restarts for automatic firmware updates: turn them off", Harm.RestartsPlug);
+        if (calls.Exists(IsUpdate))
+            yield return new("it restarts for automatic firmware updates: turn them off", PlugSettingHarm.RestartsPlug);
         if ((await CallAsync("Script.List", cancel, isOptional: true)).At("scripts").Items().Exists(IsActive))
             yield return new("a script could switch the host: disable it");
     }
@@ -78,7 +81,7 @@ public sealed class ShellyPlug : SmartPlug
     {
         var answer = await SendAsync($"/rpc/{method}", cancel);
         if (answer.IsSuccess || (isOptional && answer.Status == HttpStatusCode.NotFound)) return answer.Body;
-        throw new DeviceException($"{method.Split('?')[0]} fails: {Why(answer)}");
+        throw new FenceDeviceException($"{method.Split('?')[0]} fails: {Why(answer)}");
     }
 
     /// <summary>A request that gets 401 or 429 was not carried out, so a command may be repeated, too.</summary>

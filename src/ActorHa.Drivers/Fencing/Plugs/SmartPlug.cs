@@ -8,10 +8,10 @@ namespace ActorHa.Drivers.Fencing.Plugs;
 internal sealed record PlugStatus(string? Mac, bool? IsOn, double? Watts);
 
 /// <summary>A setting of a plug that does harm, with its remedy.</summary>
-internal sealed record BadSetting(string Text, Harm Harm = Harm.BlocksFencing);
+internal sealed record HarmfulPlugSetting(string Text, PlugSettingHarm Harm = PlugSettingHarm.BlocksFencing);
 
 /// <summary>The harm that a plug's setting can do.</summary>
-internal enum Harm
+internal enum PlugSettingHarm
 {
     /// <summary>The setting would block or undo a power-off.</summary>
     BlocksFencing,
@@ -27,10 +27,10 @@ internal enum Harm
 public abstract class SmartPlug : HttpFenceDevice
 {
     /// <summary>Meters show a few tenths without a load.</summary>
-    public const double MostWattsWhenOff = 0.5;
+    public const double MaxWattsWhenOff = 0.5;
 
     /// <summary>Less than any running computer draws.</summary>
-    public const double LeastWattsWhenOn = 2;
+    public const double MinWattsWhenOn = 2;
 
     private readonly string _mac;
 
@@ -49,7 +49,7 @@ public abstract class SmartPlug : HttpFenceDevice
 
     private protected abstract Task<SwitchAnswer> SetAsync(bool on, CancellationToken cancel);
 
-    private protected abstract IAsyncEnumerable<BadSetting> BadSettingsAsync(CancellationToken cancel);
+    private protected abstract IAsyncEnumerable<HarmfulPlugSetting> BadSettingsAsync(CancellationToken cancel);
 
     private protected override async Task<PowerReading> ReadAsync(CancellationToken cancel) => Judge(await OwnStatusAsync(cancel));
 
@@ -68,11 +68,11 @@ public abstract class SmartPlug : HttpFenceDevice
         if (WhyNotOwn(status) is { } other) return Not(other) with { Wrong = status.Mac is not null };
         var settings = await BadSettingsAsync(cancel).ToListAsync(cancel);
         var remedies = string.Join("; ", settings.Select(setting => setting.Text));
-        if (settings.Exists(setting => setting.Harm == Harm.BlocksFencing)) return Not(remedies);
+        if (settings.Exists(setting => setting.Harm == PlugSettingHarm.BlocksFencing)) return Not(remedies);
         return Check(status, roundTrip) with
         {
             Warning = settings.Count > 0 ? $"{Name}: {remedies}" : null,
-            PreventsArming = settings.Exists(setting => setting.Harm == Harm.LeavesHostOff),
+            PreventsArming = settings.Exists(setting => setting.Harm == PlugSettingHarm.LeavesHostOff),
         };
     }
 
@@ -84,7 +84,7 @@ public abstract class SmartPlug : HttpFenceDevice
         if (IsMetering && status.Watts is null)
             return new(false, $"{Name}: it reports no power: if it has no meter, set metering = no", roundTrip);
         // A meter that always says 0 proves nothing. This is also how a host looks that was shut down.
-        if (IsMetering && Math.Abs(status.Watts ?? 0) < LeastWattsWhenOn)
+        if (IsMetering && Math.Abs(status.Watts ?? 0) < MinWattsWhenOn)
             return new(false, $"{reading.Detail}, too little for a running host", roundTrip) { Shown = Power.Off };
         return new(true, reading.Detail, roundTrip) { Shown = Power.On };
     }
@@ -94,7 +94,7 @@ public abstract class SmartPlug : HttpFenceDevice
         if (status.IsOn is not { } isOn) return PowerReading.Unknown($"{Name}: it does not report this relay");
         var detail = $"{Name}: the relay is {(isOn ? "on" : "off")}" + (status.Watts is { } watts ? $", {watts:0.#} W" : "");
         // Some meters count the other way round.
-        var flows = Math.Abs(status.Watts ?? 0) > MostWattsWhenOff;
+        var flows = Math.Abs(status.Watts ?? 0) > MaxWattsWhenOff;
         if (isOn) return new(IsMetering && status.Watts is not null && !flows ? Power.NoLoad : Power.On, _mac, detail);
         if (IsMetering && status.Watts is null) return PowerReading.Unknown($"{detail}, but it reports no power");
         return flows ? PowerReading.Unknown($"{detail}: power still flows") : new(Power.Off, _mac, detail);
@@ -104,7 +104,7 @@ public abstract class SmartPlug : HttpFenceDevice
     private async Task<PlugStatus> OwnStatusAsync(CancellationToken cancel)
     {
         var status = await StatusAsync(cancel);
-        return WhyNotOwn(status) is { } why ? throw new DeviceException(why) : status;
+        return WhyNotOwn(status) is { } why ? throw new FenceDeviceException(why) : status;
     }
 
     private string? WhyNotOwn(PlugStatus status)

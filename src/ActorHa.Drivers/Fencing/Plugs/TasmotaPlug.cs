@@ -56,7 +56,8 @@ public sealed class TasmotaPlug : SmartPlug
             : new(SwitchResult.Refused, $"{Name}: it stays {(isOn ? "on" : "off")}");
     }
 
-    private protected override async IAsyncEnumerable<BadSetting> BadSettingsAsync([EnumeratorCancellation] CancellationToken cancel)
+    private protected override async IAsyncEnumerable<HarmfulPlugSetting> BadSettingsAsync(
+        [EnumeratorCancellation] CancellationToken cancel)
     {
         await ReadWordsAsync(cancel);
         if (_words.Off == _words.On)
@@ -65,7 +66,7 @@ public sealed class TasmotaPlug : SmartPlug
             yield break;
         }
         var start = (await CallAsync("PowerOnState", cancel)).At("PowerOnState").Number();
-        if (start == 0) yield return new("it stays off after a power failure: run PowerOnState 3", Harm.LeavesHostOff);
+        if (start == 0) yield return new("it stays off after a power failure: run PowerOnState 3", PlugSettingHarm.LeavesHostOff);
         else if (start != 3) yield return new("it may switch on by itself, or refuse to switch off: run PowerOnState 3");
         if (IsMetering && !await MeasuresWhileOffAsync(cancel))
             yield return new("it does not measure while the relay is off: run SetOption21 1");
@@ -107,8 +108,8 @@ public sealed class TasmotaPlug : SmartPlug
             HttpMethod.Get, $"/cm?{_login}cmnd={Uri.EscapeDataString(command)}", null, cancel, headers => headers.Referrer = Address);
         // Older versions refuse a password with the status 200.
         if (answer.Status == HttpStatusCode.Unauthorized || answer.Body.At("WARNING").Text() is not null)
-            throw new DeviceException("it refuses the password");
+            throw new FenceDeviceException("it refuses the password");
         if (answer is { IsSuccess: true, Body.ValueKind: JsonValueKind.Object }) return answer.Body;
-        throw new DeviceException($"{command} fails: HTTP {(int)answer.Status} without a JSON object");
+        throw new FenceDeviceException($"{command} fails: HTTP {(int)answer.Status} without a JSON object");
     }
 }

@@ -49,7 +49,8 @@ public sealed class RedfishDevice : HttpFenceDevice
 
     private protected override async Task<Func<Task<SwitchAnswer>>> PrepareAsync(bool on, CancellationToken cancel)
     {
-        var target = Reset(await OwnSystemAsync(cancel)).At("target").Text() ?? throw new DeviceException("its system cannot be reset");
+        var target = Reset(await OwnSystemAsync(cancel)).At("target").Text()
+            ?? throw new FenceDeviceException("its system cannot be reset");
         var (command, goal) = on ? ("On", "On") : ("ForceOff", "Off");
         return SendAsync;
 
@@ -117,7 +118,7 @@ public sealed class RedfishDevice : HttpFenceDevice
     {
         _system ??= await RedfishSystem.FindAsync(_session, _plug, cancel);
         var system = await _session.GetAsync(_system.Path, cancel);
-        return WhyNotOwn(system) is { } why ? throw new DeviceException(why) : system;
+        return WhyNotOwn(system) is { } why ? throw new FenceDeviceException(why) : system;
     }
 
     private string? WhyNotOwn(JsonElement system)

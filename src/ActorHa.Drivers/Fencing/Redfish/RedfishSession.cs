@@ -35,12 +35,12 @@ internal sealed class RedfishSession : IAsyncDisposable
     public Uri Address { get; }
 
     /// <summary>Reads a resource.</summary>
-    /// <exception cref="DeviceException">The resource cannot be read.</exception>
+    /// <exception cref="FenceDeviceException">The resource cannot be read.</exception>
     public async Task<JsonElement> GetAsync(string? path, CancellationToken cancel) =>
         await SendAsync(HttpMethod.Get, path, null, cancel) is var answer
             && answer is { IsSuccess: true, Body.ValueKind: JsonValueKind.Object }
             ? answer.Body
-            : throw new DeviceException($"{path} cannot be read: {Why(answer)}");
+            : throw new FenceDeviceException($"{path} cannot be read: {Why(answer)}");
 
     /// <summary>Sends a request. Any sign that the session has ended leads to one new login.</summary>
     public async Task<JsonAnswer> SendAsync(HttpMethod method, string? path, object? body, CancellationToken cancel)
@@ -83,7 +83,7 @@ internal sealed class RedfishSession : IAsyncDisposable
             return answer.Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden || isLoginPage ? null : answer;
         }
         // A command whose answer is lost may have been carried out, so only the fencer may repeat it. It reads first.
-        catch (DeviceException e) when (e.IsBrokenAnswer && method == HttpMethod.Get)
+        catch (FenceDeviceException e) when (e.IsBrokenAnswer && method == HttpMethod.Get)
         {
             return null;
         }
@@ -102,7 +102,7 @@ internal sealed class RedfishSession : IAsyncDisposable
         await LogoutAsync(cancel);
         var pause = _refused.Count == 0 ? TimeSpan.Zero : Pauses[Math.Min(_refused.Count, Pauses.Length) - 1];
         if (_refused.Count > 0 && _time.GetElapsedTime(_refused.At) < pause)
-            throw new DeviceException($"it has refused the user {_user.Name} or the password, which is tried every {Spans.Of(pause)}");
+            throw new FenceDeviceException($"it has refused the user {_user.Name} or the password, which is tried every {Spans.Of(pause)}");
         var root = await _endpoint.SendAsync(HttpMethod.Get, Root, null, cancel);
         if (root.Body.At("Links", "Sessions", Link).Text() is { } sessions)
         {
@@ -120,7 +120,7 @@ internal sealed class RedfishSession : IAsyncDisposable
         _login = headers => headers.Authorization = new("Basic", basic);
     }
 
-    private DeviceException Refused(JsonAnswer answer)
+    private FenceDeviceException Refused(JsonAnswer answer)
     {
         (_refused, _login, _path) = ((_time.GetTimestamp(), _refused.Count + 1), null, null);
         return new($"it refuses the user {_user.Name} or the password ({Why(answer)})");

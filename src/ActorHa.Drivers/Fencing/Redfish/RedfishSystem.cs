@@ -15,13 +15,13 @@ internal sealed record RedfishSystem(string Path, IReadOnlyList<string> Chassis)
 
     private const int MaxChassis = 8;
 
-    /// <exception cref="DeviceException">There is no such system.</exception>
+    /// <exception cref="FenceDeviceException">There is no such system.</exception>
     public static async Task<RedfishSystem> FindAsync(RedfishSession session, string plug, CancellationToken cancel)
     {
         var root = await session.GetAsync(Root, cancel);
         var all = Paths((await session.GetAsync(root.At("Systems", Link).Text(), cancel)).At("Members"));
         if (all.Where(path => plug == OnlyOne || IdOf(path) == plug).ToList() is not [var own])
-            throw new DeviceException($"its systems are [{string.Join(", ", all.Select(IdOf))}]: the plug must be one of them");
+            throw new FenceDeviceException($"its systems are [{string.Join(", ", all.Select(IdOf))}]: the plug must be one of them");
         List<string> chassis = [];
         foreach (var path in Paths((await session.GetAsync(own, cancel)).At("Links", "Chassis")).Take(MaxChassis))
         {

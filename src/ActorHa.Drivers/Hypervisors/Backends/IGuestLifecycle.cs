@@ -47,7 +47,7 @@ internal interface IGuestLifecycle
     Task<string?> SettleAsync(VmName vm, CancellationToken cancel) => Task.FromResult<string?>(null);
 
     /// <summary>Does small periodic work for a running VM. Called with each scan.</summary>
-    void KeepHouse(VmProcess process)
+    void OnScanned(VmProcess process)
     {
     }
 

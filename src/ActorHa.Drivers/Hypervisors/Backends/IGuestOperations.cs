@@ -39,7 +39,7 @@ internal interface IGuestOperations
     /// Whether a process that has just ended did so because its VM was migrated. A restart waits for the answer: it comes within
     /// milliseconds.
     /// </summary>
-    Task<Departure> DepartureAsync(VmProcess process) => Task.FromResult(Departure.None);
+    Task<MigrationExit> DepartureAsync(VmProcess process) => Task.FromResult(MigrationExit.None);
 
     /// <summary>See <see cref="IFollowsOperations.Identify"/>; null if this hypervisor has no hook.</summary>
     RequestStart? Identify(VmName vm, HookCall hook) => null;

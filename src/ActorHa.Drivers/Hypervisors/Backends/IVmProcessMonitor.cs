@@ -29,15 +29,15 @@ internal interface IVmProcessMonitor
     Task<bool> KillAsync(WatchedVm vm);
 
     /// <summary>Publishes a hypervisor's event about a running VM.</summary>
-    void Tell(VmName vm, GuestNews news);
+    void Publish(VmName vm, GuestEvent news);
 }
 
 /// <summary>An event that a hypervisor reports for a running VM; see <see cref="VmNotice"/>.</summary>
-internal sealed record GuestNews(VmNoticeKind Kind, string Why, bool IsIoError = false)
+internal sealed record GuestEvent(VmNoticeKind Kind, string Why, bool IsIoError = false)
 {
-    internal static readonly GuestNews Resumed = new(VmNoticeKind.Resumed, "the guest has resumed");
+    internal static readonly GuestEvent Resumed = new(VmNoticeKind.Resumed, "the guest has resumed");
 
-    internal static GuestNews Reset(bool byGuest) =>
+    internal static GuestEvent Reset(bool byGuest) =>
         byGuest ? new(VmNoticeKind.ResetByGuest, "the guest has rebooted") : new(VmNoticeKind.ResetByHost, "the guest was reset");
 
     internal VmNotice About(VmProcess process) => new(process.Vm, process.Epoch, process.Pid, Kind, Why) { IsIoError = IsIoError };

@@ -28,7 +28,7 @@ internal sealed class GuestDiskIds
         {
             var hasNew = !paths.IsSubsetOf(_wanted);
             _wanted = paths;
-            var reading = _reader.Ask();
+            var reading = _reader.RunAsync();
             if (hasNew) await ((Task)reading).WaitAsync(Wait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

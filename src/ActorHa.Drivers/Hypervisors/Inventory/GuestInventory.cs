@@ -14,7 +14,7 @@ internal sealed class GuestInventory(IReadOnlyList<IGuestInventory> backends)
     /// <summary>Anybody on the host can give a process any arguments, and the list goes into the journal.</summary>
     private const int MaxNameLength = 128, MaxDiskLength = 1024, MaxDisks = 64;
 
-    private readonly ImmutableArray<HypervisorGuests> _files = [.. backends.Select(backend => new HypervisorGuests(backend))];
+    private readonly ImmutableArray<GuestListCache> _files = [.. backends.Select(backend => new GuestListCache(backend))];
     private readonly GuestDiskIds _diskIds = new(new StorageSystem());
 
     /// <summary>The guests, sorted by key; null while one hypervisor's have never been read.</summary>
@@ -44,7 +44,7 @@ internal sealed class GuestInventory(IReadOnlyList<IGuestInventory> backends)
 
         return await _diskIds.AddAsync([.. guests.Values]);
 
-        VmName? VmOf(ScannedGuest process) => process.Claimed is { IsNobodys: false } claimed ? Managed(claimed.Vm) : null;
+        VmName? VmOf(ScannedGuest process) => process.Claimed is { IsUnmanaged: false } claimed ? Managed(claimed.Vm) : null;
 
         VmName? Managed(VmName? vm) => vm is { } name && managed.ContainsKey(name) ? name : null;
     }

@@ -5,7 +5,7 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>ActorHa's own start of a domain: from the cluster's definition, or from a managed save.</summary>
-internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Permits permits, DomainFollower follower)
+internal sealed class DomainStarter(LibvirtOptions options, MemberName host, StartPermitFiles permits, DomainStatusTracker follower)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(20);
 
@@ -13,25 +13,25 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
     /// <exception cref="IOException">The domain did not start.</exception>
     internal string? Start(LibvirtConnection connection, StartOrder order, string name, string xml, CancellationToken cancelStart)
     {
-        using var permit = permits.Lay("libvirt", name, order.Epoch);
+        using var permit = permits.Issue("libvirt", name, order.Epoch);
         using var found = connection.Find(name);
         // The lookup may have blocked for long, while libvirt called the hook for somebody else's start.
         if (cancelStart.IsCancellationRequested) throw new IOException("the start was cancelled");
         if (found is { IsActive: false, IsPersistent: true } domain)
         {
-            var kept = new KeptDefinition(domain.Definition());
+            var kept = new PersistentDomainXml(domain.Definition());
             if (domain.HasSavedMemory && order.RestoresMemory) return Restore(domain, order, name);
             if (WhyNotOnTheseDisks(order, name, kept) is { } why) return why;
             // The next "virsh start" would restore this memory onto disks that have changed since.
             if (domain.HasSavedMemory) domain.RemoveSavedMemory();
-            var isObsolete = !DomainText.HasIdentity(xml, domain.Uuid) && !kept.IsEdited;
+            var isObsolete = !DomainXmlBuilder.HasIdentity(xml, domain.Uuid) && !kept.IsEdited;
             if (isObsolete)
-                domain.Undefine(DomainText.HasTpm(domain.Definition()), withRecords: true);
+                domain.Undefine(DomainXmlBuilder.HasTpm(domain.Definition()), withRecords: true);
             else if (kept.IsMarked) order = order with { Records = RecordsFor(order, domain) };
         }
 
         follower.Expect(order.Vm, order.Epoch, order.Definition, order.Records);
-        Create(connection, DomainText.Named(xml, order.Vm, name));
+        Create(connection, DomainXmlBuilder.Named(xml, order.Vm, name));
         return null;
     }
 
@@ -42,14 +42,14 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
         if (last.Known != order.Records) return order.Records;
 
         var own = domain.Records();
-        return own.Count > 0 ? DomainRecord.Pack(own) : order.Records;
+        return own.Count > 0 ? DomainSnapshotRecord.Pack(own) : order.Records;
     }
 
     /// <summary>A write to the image below an overlay makes the overlay invalid.</summary>
-    private string? WhyNotOnTheseDisks(StartOrder order, string name, KeptDefinition kept)
+    private string? WhyNotOnTheseDisks(StartOrder order, string name, PersistentDomainXml kept)
     {
         if (!kept.IsMarked || !kept.HasOtherImages) return null;
-        return Overlays.Over(DomainText.Read(order.Definition, order.Vm, host, order.Epoch), kept.Domain) is { } overlay
+        return Qcow2Overlays.Over(DomainXmlBuilder.Read(order.Definition, order.Vm, host, order.Epoch), kept.Domain) is { } overlay
             ? $"a snapshot that was taken while it was stopped has given it the image {overlay}: use virsh start {name} on {host}"
             : null;
     }
@@ -58,8 +58,8 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
     {
         try
         {
-            domain.ChangeSavedDomain(saved => name == order.Vm.Value || saved.Contains(DomainText.VmEntry, StringComparison.Ordinal)
-                ? DomainText.WithEpoch(saved, order.Epoch)
+            domain.ChangeSavedDomain(saved => name == order.Vm.Value || saved.Contains(DomainXmlBuilder.VmEntry, StringComparison.Ordinal)
+                ? DomainXmlBuilder.WithEpoch(saved, order.Epoch)
                 : throw new FormatException("its process would not say which VM it is"));
         }
         catch (Exception e) when (e is LibvirtException or FormatException)
@@ -86,7 +86,7 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
             catch (LibvirtException e) when (e.Code is LibvirtCalls.OperationInvalid or LibvirtCalls.OperationFailed)
             {
                 // The codes stand for "already active" and "already being removed", but also for permanent errors.
-                if (Stopwatch.GetElapsedTime(since) >= options.Patience) throw;
+                if (Stopwatch.GetElapsedTime(since) >= options.CallTimeout) throw;
             }
         }
     }

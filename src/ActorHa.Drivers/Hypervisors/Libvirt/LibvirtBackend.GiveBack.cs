@@ -12,12 +12,12 @@ internal sealed partial class LibvirtBackend
     /// <inheritdoc/>
     public async Task<string?> GiveBackAsync(IReadOnlyList<VmName> autostart, CancellationToken cancel)
     {
-        if (!_definitions.IsIdle) await _look.Ask().WaitAsync(_options.Patience * 4, cancel);
+        if (!_definitions.IsIdle) await _look.RunAsync().WaitAsync(_options.CallTimeout * 4, cancel);
         if (_definitions.Taken is { Count: > 0 } left) return $"libvirt has not taken back the definition of {string.Join(", ", left)} yet";
         if (autostart.Count == 0) return null;
         _autostart = autostart;
         _autostarter ??= new(() => _client.Ask(connection => _definitions.RestoreAutostart(connection, _autostart)));
-        var isDone = await _autostarter.Ask().WaitAsync(_options.Patience * 4, cancel);
+        var isDone = await _autostarter.RunAsync().WaitAsync(_options.CallTimeout * 4, cancel);
         return isDone ? null : "autostart is not turned on without quorum";
     }
 

@@ -44,7 +44,7 @@ internal sealed partial class LibvirtBackend
         {
             var id = vm.Process.Id ?? name.Value;
             using var domain = connection.Find(id);
-            if (domain?.Pause != DomainPause.ForIoError || DomainStatus.Read(_options.RuntimeDirectory, id) is not { Job: "" })
+            if (domain?.Pause != DomainPauseReason.ForIoError || DomainStatus.Read(_options.RuntimeDirectory, id) is not { Job: "" })
                 return false;
             // The daemon may have hung for long, and the cluster may have decided something else since.
             if (cancel.IsCancellationRequested) return false;

@@ -28,6 +28,6 @@ internal sealed partial class LibvirtBackend
 
     /// <inheritdoc/>
     public string? WhyNoStart(VmName vm, string definition) => _namesakes.Exists(vm)
-        ? NamesakeDomains.Obstacle(vm)
+        ? DomainNameConflicts.Obstacle(vm)
         : _client.Ask(connection => new LibvirtPreflight(_host).WhyNot(connection, vm, definition));
 }

@@ -66,7 +66,7 @@ internal sealed partial class LibvirtBackend
     public async Task<HypervisorTask?> EndedByAsync(VmProcess process)
     {
         if (_migration.IsConfirmed(process)) return null;
-        if (!_client.Hears) return Hibernation(process.Vm);
+        if (!_client.ReceivesEvents) return Hibernation(process.Vm);
         return await _exitReasons.TaskAsync(process.Vm) is { } kind ? LibvirtTasks.Of(kind) : null;
     }
 

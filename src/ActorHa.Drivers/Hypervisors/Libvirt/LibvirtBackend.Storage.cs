@@ -10,9 +10,9 @@ internal sealed partial class LibvirtBackend
     /// <inheritdoc/>
     public VmStorageParts StorageOf(VmName vm, string definition)
     {
-        var domain = DomainText.Read(definition, vm, _host, Epoch.None);
+        var domain = DomainXmlBuilder.Read(definition, vm, _host, Epoch.None);
         var parts = VmStorageParts.Of(VmDisks.Of(vm, Driver, definition), () => RbdImage.InDomain(domain));
-        return parts with { KeyOf = KeyOf, Folders = [.. DomainNeeds.Folders(domain)] };
+        return parts with { KeyOf = KeyOf, Folders = [.. DomainPrerequisites.Folders(domain)] };
     }
 
     private string? KeyOf(RbdImage image)

@@ -26,17 +26,17 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
 
     private readonly LibvirtOptions _options;
     private readonly MemberName _host;
-    private readonly Permits _permits;
+    private readonly StartPermitFiles _permits;
     private readonly LibvirtClient _client;
-    private readonly DomainIds _ids = new();
-    private readonly NamesakeDomains _namesakes;
-    private readonly DomainFiles _files;
+    private readonly DomainVmMap _ids = new();
+    private readonly DomainNameConflicts _namesakes;
+    private readonly DomainFileInventory _files;
     private readonly MigratedDomains _migrated;
     private readonly DomainDefinitionManager _definitions;
-    private readonly DomainFollower _follower;
+    private readonly DomainStatusTracker _follower;
     private readonly DomainExitReasons _exitReasons;
     private readonly DomainStarter _starter;
-    private readonly GrantedStarts _granted;
+    private readonly PendingHookStarts _granted;
     private readonly LibvirtMigration _migration;
     private readonly ConcurrentDictionary<VmName, bool> _ours = new();
     private readonly ConcurrentDictionary<VmName, SingleFlightWorker<string?>> _held = new();
@@ -51,17 +51,18 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     {
         _options = options;
         _host = host;
-        _permits = new Permits(runtimeDirectory);
+        _permits = new StartPermitFiles(runtimeDirectory);
         _exitReasons = new DomainExitReasons(options.ShutdownTimeout);
         _client = new LibvirtClient(options.Uri, OnDomainEvent);
-        _follower = new DomainFollower(
-            new FollowingParts(host, options.RuntimeDirectory, runtimeDirectory, _client, (vm, news) => _processes.Tell(vm, news)));
-        _namesakes = new NamesakeDomains(options, _ids);
-        _files = new DomainFiles(options, Driver);
-        _migrated = new MigratedDomains(options.LogDirectory, Path.Combine(runtimeDirectory, Permits.Folder, Driver));
+        _follower = new DomainStatusTracker(
+            new DomainTrackingContext(
+                host, options.RuntimeDirectory, runtimeDirectory, _client, (vm, news) => _processes.Publish(vm, news)));
+        _namesakes = new DomainNameConflicts(options, _ids);
+        _files = new DomainFileInventory(options, Driver);
+        _migrated = new MigratedDomains(options.LogDirectory, Path.Combine(runtimeDirectory, StartPermitFiles.Folder, Driver));
         _definitions = new DomainDefinitionManager(options, host, _ids, _namesakes, _follower);
         _starter = new DomainStarter(options, host, _permits, _follower);
-        _granted = new GrantedStarts(Path.Combine(runtimeDirectory, Permits.Folder, Driver), options, _client, _ids);
+        _granted = new PendingHookStarts(Path.Combine(runtimeDirectory, StartPermitFiles.Folder, Driver), options, _client, _ids);
         _migration = new LibvirtMigration(options, _client, _follower, _namesakes, _ids);
         _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(() => _client.Ask(_definitions.Look));
     }
@@ -73,7 +74,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     public void Begin(IVmProcessMonitor processes)
     {
         _processes = processes;
-        _starts = new DelegatedStart(processes, _options.StartPatience);
+        _starts = new DelegatedStart(processes, _options.StartTimeout);
     }
 
     /// <inheritdoc/>
@@ -103,7 +104,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     }
 
     /// <inheritdoc/>
-    public void KeepHouse(VmProcess process)
+    public void OnScanned(VmProcess process)
     {
         NoteRun(process);
         _follower.Poll(process);
@@ -139,16 +140,16 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancelStart)
     {
         _ours[order.Vm] = true;
-        var xml = DomainText.ForStart(order.Definition, order.Vm, _host, order.Epoch);
+        var xml = DomainXmlBuilder.ForStart(order.Definition, order.Vm, _host, order.Epoch);
         var asked = Stopwatch.GetTimestamp();
         string? blocked = null;
         string? Start(LibvirtConnection connection)
         {
             // Connecting may have hung for long. Do not start the VM if the caller has given up meanwhile.
             if (cancelStart.IsCancellationRequested) return "the start was cancelled";
-            if (Stopwatch.GetElapsedTime(asked) >= _options.StartPatience) return "libvirt did not answer in time";
+            if (Stopwatch.GetElapsedTime(asked) >= _options.StartTimeout) return "libvirt did not answer in time";
             // A failure, and not a wait: another host can run the VM.
-            if (_namesakes.Exists(order.Vm)) return NamesakeDomains.Obstacle(order.Vm);
+            if (_namesakes.Exists(order.Vm)) return DomainNameConflicts.Obstacle(order.Vm);
             _exitReasons.Begin(order.Vm);
             _migrated.Forget(order.Vm);
             var name = _ids.NameFor(connection, order.Vm);
@@ -204,8 +205,8 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     {
         if (DomainStatus.Read(_options.RuntimeDirectory, name)?.Job is DomainStatus.Sending or DomainStatus.Receiving) return;
         var pause = domain.Pause;
-        if (pause == DomainPause.ByUser) domain.Resume();
-        else if (pause == DomainPause.Sleeps) domain.WakeUp();
+        if (pause == DomainPauseReason.ByUser) domain.Resume();
+        else if (pause == DomainPauseReason.Sleeps) domain.WakeUp();
     }
 
     /// <inheritdoc/>
@@ -213,24 +214,24 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     {
         // libvirt's event would come only after the target has taken the guest over.
         if (_migration.IsConfirmed(process)) return Task.FromResult<string?>(DomainExitReasons.WasMigrated);
-        return _client.Hears ? _exitReasons.WhyAsync(process.Vm) : Task.FromResult<string?>(null);
+        return _client.ReceivesEvents ? _exitReasons.WhyAsync(process.Vm) : Task.FromResult<string?>(null);
     }
 
     /// <inheritdoc/>
-    public async Task<Departure> DepartureAsync(VmProcess process)
+    public async Task<MigrationExit> DepartureAsync(VmProcess process)
     {
         // libvirt notes a migration in the status file before it begins, and removes the file only after it has handled the exit.
         var (status, isFinal) = _follower.End(process);
         if (_migration.HasSent(process))
         {
             _migrated.Forget(process.Vm);
-            return Departure.Possible;
+            return MigrationExit.Possible;
         }
 
-        if (_migration.IsConfirmed(process) || _migrated.LogSaysMigrated(process.Id ?? process.Vm.Value)) return Departure.Migrated;
-        if (status is { MayBeMoving: true }) return Departure.Possible;
-        if (isFinal) return Departure.None;
-        return !_client.Hears || await _exitReasons.MayHaveMovedAsync(process.Vm) ? Departure.Possible : Departure.None;
+        if (_migration.IsConfirmed(process) || _migrated.LogSaysMigrated(process.Id ?? process.Vm.Value)) return MigrationExit.Migrated;
+        if (status is { MayBeMoving: true }) return MigrationExit.Possible;
+        if (isFinal) return MigrationExit.None;
+        return !_client.ReceivesEvents || await _exitReasons.MayHaveMovedAsync(process.Vm) ? MigrationExit.Possible : MigrationExit.None;
     }
 
     /// <inheritdoc/>
@@ -238,17 +239,17 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     {
         // Each driver's VM is settled with all backends: libvirt must not delay those of others.
         if (!_ours.ContainsKey(vm)) return null;
-        if (await _starts.WhyOpenAsync(vm, _options.Patience) is { } open) return open;
+        if (await _starts.WhyOpenAsync(vm, _options.CallTimeout) is { } open) return open;
         // Saved memory and snapshots carry the epoch of their run, so a permit that was left behind would let them pass.
         foreach (var name in _ids.NamesOf(vm)) _permits.Revoke(Driver, name);
-        if ((await _granted.OpenAsync(_options.Patience)).Contains(vm)) return "libvirt may still be starting it for somebody else";
+        if ((await _granted.OpenAsync(_options.CallTimeout)).Contains(vm)) return "libvirt may still be starting it for somebody else";
         // A process may have appeared after the stop's last scan.
         if (await _processes.FindAsync(vm, cancel) is { } late) return $"an earlier start has made pid {late.Process.Pid} since";
         try
         {
             // Stops are retried, so allow only one call to libvirt for each VM at a time.
             return await _held.GetOrAdd(vm, _ => new SingleFlightWorker<string?>(() => WhyHeld(vm)))
-                .Ask().WaitAsync(_options.Patience * 2, cancel);
+                .RunAsync().WaitAsync(_options.CallTimeout * 2, cancel);
         }
         catch (TimeoutException)
         {
@@ -280,9 +281,9 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
 
     private string? WhyHeld(LibvirtConnection connection, VmName vm)
     {
-        if (_client.Answers < LeftoverStartWindow) Thread.Sleep(LeftoverStartWindow - _client.Answers);
+        if (_client.SinceFirstConnection < LeftoverStartWindow) Thread.Sleep(LeftoverStartWindow - _client.SinceFirstConnection);
         // libvirt normally cleans up after a dead process within milliseconds.
-        for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < _options.Patience; Thread.Sleep(PollInterval))
+        for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < _options.CallTimeout; Thread.Sleep(PollInterval))
         {
             if (!IsActive(NameOf(vm)) && !IsActive(_ids.NameFor(connection, vm))) return null;
         }
@@ -303,7 +304,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         try
         {
             // The timeout is long: no start waits for this call, and libvirt's first probe of a QEMU binary takes seconds.
-            return await _look.Ask().WaitAsync(_options.Patience * 4, cancel);
+            return await _look.RunAsync().WaitAsync(_options.CallTimeout * 4, cancel);
         }
         catch (TimeoutException)
         {
@@ -318,13 +319,13 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     /// <inheritdoc/>
     public string Lacks(VmName vm, string definition)
     {
-        var needs = new HostNeeds { IsProvidedAtStart = _processes.IsProvidedAtStart };
+        var needs = new HostPrerequisiteCheck { IsProvidedAtStart = _processes.IsProvidedAtStart };
         var (obstacle, isDaemonHung) = _definitions.ObstacleTo(vm);
         LibvirtConnection? connection = null;
         try
         {
-            var domain = DomainText.Read(definition, vm, _host, Epoch.None);
-            new DomainNeeds(needs, () => isDaemonHung ? null : connection ??= LibvirtConnection.Open(_options.Uri)).Check(domain);
+            var domain = DomainXmlBuilder.Read(definition, vm, _host, Epoch.None);
+            new DomainPrerequisites(needs, () => isDaemonHung ? null : connection ??= LibvirtConnection.Open(_options.Uri)).Check(domain);
         }
         catch (Exception e) when (e is IOException or FormatException)
         {
@@ -344,14 +345,15 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     {
         var vm = _ids.VmOf(domainEvent.Domain);
         if (!_ours.ContainsKey(vm) || (domainEvent.Domain == vm.Value && _namesakes.Exists(vm))) return;
-        if (domainEvent.Kind == DomainEventKind.Reset && _follower.Of(vm)?.Resets.IsNews() == true)
-            _processes.Tell(vm, GuestNews.Reset(byGuest: domainEvent.Detail == 1));
+        if (domainEvent.Kind == DomainEventKind.Reset && _follower.Of(vm)?.Resets.ShouldReport() == true)
+            _processes.Publish(vm, GuestEvent.Reset(byGuest: domainEvent.Detail == 1));
         if (domainEvent.Kind == DomainEventKind.PowerButton
             && DomainStatus.Read(_options.RuntimeDirectory, domainEvent.Domain) is { IsRebooting: true })
             domainEvent = domainEvent with { Kind = DomainEventKind.Reset };
-        if (domainEvent.Kind == DomainEventKind.IoError) _processes.Tell(vm, new(VmNoticeKind.IoError, $"I/O error on {domainEvent.Text}"));
+        if (domainEvent.Kind == DomainEventKind.IoError)
+            _processes.Publish(vm, new(VmNoticeKind.IoError, $"I/O error on {domainEvent.Text}"));
         else _follower.Changed(domainEvent.Domain);
-        _exitReasons.Hear(vm, domainEvent);
+        _exitReasons.OnEvent(vm, domainEvent);
     }
 
     /// <inheritdoc/>

@@ -12,7 +12,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// connection. The target's guest stays paused until the source's daemon has confirmed the migration, and so can only end its process.
 /// </summary>
 internal sealed class LibvirtMigration(
-    LibvirtOptions options, LibvirtClient client, DomainFollower follower, NamesakeDomains namesakes, DomainIds ids)
+    LibvirtOptions options, LibvirtClient client, DomainStatusTracker follower, DomainNameConflicts namesakes, DomainVmMap ids)
     : IMigrationBackend
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
@@ -46,7 +46,7 @@ internal sealed class LibvirtMigration(
         // libvirt writes the next phase to the file before it lets the guest run, and the guest's state only afterwards.
         { Job: DomainStatus.Receiving, Phase: "prepare", State: "paused" } => true,
         { Job: DomainStatus.Receiving, State: not "running" } => throw new IOException("libvirt is finishing its migration"),
-        { Job: "", State: "paused", Reason: "migration" } => await WithAsync(vm, domain => domain.Pause == DomainPause.ForMigration),
+        { Job: "", State: "paused", Reason: "migration" } => await WithAsync(vm, domain => domain.Pause == DomainPauseReason.ForMigration),
         _ => false,
     };
 
@@ -71,11 +71,11 @@ internal sealed class LibvirtMigration(
     public Task<MigrationAnswer> ReceiveAsync(VmName vm, MigrationOrder order, string machine, CancellationToken cancel) =>
         LibvirtClient.OnThread(() => client.Ask(connection =>
         {
-            if (namesakes.Exists(vm)) return new MigrationAnswer(MigrationOutcome.Failed, NamesakeDomains.Obstacle(vm));
+            if (namesakes.Exists(vm)) return new MigrationAnswer(MigrationOutcome.Failed, DomainNameConflicts.Obstacle(vm));
             using var domain = connection.Find(ids.NameFor(connection, vm));
             if (domain is { HasSavedMemory: true } && !cancel.IsCancellationRequested) domain.RemoveSavedMemory();
             return new MigrationAnswer(MigrationOutcome.Done, options.Socket);
-        })).WaitAsync(options.Patience * 4, cancel);
+        })).WaitAsync(options.CallTimeout * 4, cancel);
 
     /// <inheritdoc/>
     public async Task<MigrationAnswer> SendAsync(
@@ -116,7 +116,7 @@ internal sealed class LibvirtMigration(
         }
 
         vm.Kill();
-        await vm.Ended.WaitAsync(options.Patience * 4, CancellationToken.None);
+        await vm.Ended.WaitAsync(options.CallTimeout * 4, CancellationToken.None);
         return MigrationAnswer.Done;
     }
 
@@ -126,7 +126,8 @@ internal sealed class LibvirtMigration(
 
     /// <inheritdoc/>
     public Task ResumeAsync(WatchedVm vm) =>
-        LibvirtClient.OnThread(() => client.AskAtOnce(connection => With(connection, vm, domain => ResumeIf(domain, DomainPause.ByUser))));
+        LibvirtClient.OnThread(
+            () => client.AskAtOnce(connection => With(connection, vm, domain => ResumeIf(domain, DomainPauseReason.ByUser))));
 
     /// <inheritdoc/>
     public async Task AbortAsync(WatchedVm vm, bool mayResume)
@@ -140,7 +141,7 @@ internal sealed class LibvirtMigration(
         }
 
         // libvirt resumes the guest by itself, unless it was restarted and cannot tell whether the target has it.
-        if (mayResume && !vm.Ended.IsCompleted) await WithAsync(vm, domain => ResumeIf(domain, DomainPause.ForMigration));
+        if (mayResume && !vm.Ended.IsCompleted) await WithAsync(vm, domain => ResumeIf(domain, DomainPauseReason.ForMigration));
     }
 
     /// <summary>The temporary job that libvirt is running on the domain; null = none.</summary>
@@ -179,7 +180,7 @@ internal sealed class LibvirtMigration(
             using var target = LibvirtConnection.Open(options.UriVia(socket));
             if (!confirmed.GetAwaiter().GetResult()) return false;
             using var domain = target.Find(NameOf(vm.Process));
-            return domain is not null && ResumeIf(domain, DomainPause.ByUser);
+            return domain is not null && ResumeIf(domain, DomainPauseReason.ByUser);
         }
         catch (IOException)
         {
@@ -188,7 +189,7 @@ internal sealed class LibvirtMigration(
         }
     }
 
-    private static bool ResumeIf(LibvirtDomainRef domain, DomainPause pause)
+    private static bool ResumeIf(LibvirtDomainRef domain, DomainPauseReason pause)
     {
         if (domain.Pause != pause) return false;
         domain.Resume();

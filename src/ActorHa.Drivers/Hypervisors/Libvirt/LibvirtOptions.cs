@@ -16,10 +16,10 @@ public sealed record LibvirtOptions
     /// The timeout of one start. After it the start has failed, but no other begins until the call has returned. It is long because each
     /// start takes a second of processor time, and all VMs of a dead host start at once.
     /// </summary>
-    public TimeSpan StartPatience { get; init; } = TimeSpan.FromMinutes(2);
+    public TimeSpan StartTimeout { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>The timeout of a query, which normally takes milliseconds.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(3);
+    public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>Where libvirt keeps a pid file and a status file for each QEMU process.</summary>
     internal string RuntimeDirectory

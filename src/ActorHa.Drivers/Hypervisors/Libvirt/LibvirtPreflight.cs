@@ -21,7 +21,7 @@ internal sealed class LibvirtPreflight(MemberName host)
         if (hasPassed && Stopwatch.GetElapsedTime(last.At) < RecheckInterval) return null;
         try
         {
-            connection.Rehearse(DomainText.ForStart(definition, vm, host, Epoch.None));
+            connection.DryRun(DomainXmlBuilder.ForStart(definition, vm, host, Epoch.None));
         }
         catch (Exception e) when (e is LibvirtException or FormatException)
         {

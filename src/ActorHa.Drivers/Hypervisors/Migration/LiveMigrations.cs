@@ -111,7 +111,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         var answer = await backend.ReceiveAsync(vm, order, offer.Machine, cancel);
         if (answer.HasFailed || !backend.UsesTunnel) return answer;
         var tunnel = session.OpenTunnel();
-        tunnel.ServeAgent = (connection, closing) => DirectResume.ServeAsync(
+        tunnel.ServeAgent = (connection, closing) => DirectResumeProtocol.ServeAsync(
             connection, async () => !(await AwaitAsync(vm, LastBytesWithin, backend)).HasFailed, () => ResumeAsync(vm, backend), closing);
         var port = tunnel.Receive(options.Address, offer.Fingerprint, answer.Text);
         var isAny = options.Address.Equals(IPAddress.Any) || options.Address.Equals(IPAddress.IPv6Any);
@@ -160,7 +160,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         var process = await ProcessOfAsync(vm);
         var answer = await backend.FinishAsync(process);
         if (answer.HasFailed || session.Agent is not { } connection) return answer;
-        return answer with { HasLeft = await DirectResume.AskAsync(connection, () => session.GiveUp(process.Kill)) };
+        return answer with { HasLeft = await DirectResumeProtocol.AskAsync(connection, () => session.GiveUp(process.Kill)) };
     }
 
     private async Task<MigrationAnswer> AwaitAsync(VmName vm, TimeSpan limit, IMigrationBackend backend)
@@ -231,6 +231,6 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     /// <param name="Address">Where the target listens; empty = at all its addresses.</param>
     /// <param name="Port">Its TCP port.</param>
     /// <param name="Fingerprint">The fingerprint of the target's tunnel certificate.</param>
-    /// <param name="ResumesDirectly">Whether the target supports <see cref="DirectResume"/>. Members before 0.4.0 do not.</param>
+    /// <param name="ResumesDirectly">Whether the target supports <see cref="DirectResumeProtocol"/>. Members before 0.4.0 do not.</param>
     private sealed record Endpoint(string Address, int Port, string Fingerprint, bool ResumesDirectly);
 }

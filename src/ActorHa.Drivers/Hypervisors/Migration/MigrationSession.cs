@@ -18,7 +18,7 @@ internal sealed class MigrationSession
 
     internal CancellationToken Aborted => _abort.Token;
 
-    /// <summary>The source's connection for <see cref="DirectResume"/>; null = none.</summary>
+    /// <summary>The source's connection for <see cref="DirectResumeProtocol"/>; null = none.</summary>
     internal Task<Stream>? Agent { get; set; }
 
     /// <summary>The source's process was ended, so that the target can resume the guest.</summary>

@@ -19,7 +19,7 @@ internal static class HostProcesses
     {
         var (before, pids) = (_known, new List<int>());
         var now = new Dictionary<(string, long), bool?>(before.Count);
-        foreach (var entry in Folder.List("/proc") ?? throw new IOException("/proc cannot be listed"))
+        foreach (var entry in NativeDirectory.List("/proc") ?? throw new IOException("/proc cannot be listed"))
         {
             if (!int.TryParse(entry.Name, out var pid)) continue;
             // Most new processes are gone by the next listing, and a container's first one is still being moved there.

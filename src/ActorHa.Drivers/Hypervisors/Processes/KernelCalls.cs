@@ -16,14 +16,14 @@ internal sealed record KernelCalls
     internal Func<IEnumerable<string>, string?> Flush { get; init; } = PageCache.Flush;
 
     /// <summary>Executes a program with arguments and a file for its output; its pid.</summary>
-    internal Func<string, IReadOnlyList<string>, string, int> Spawn { get; init; } = Processes.Spawn.Start;
+    internal Func<string, IReadOnlyList<string>, string, int> Spawn { get; init; } = Processes.DetachedProcess.Start;
 
     /// <summary>
     /// The timeout of a scan, which normally takes milliseconds. It allows for a loaded host, but still lets a start or stop answer before
     /// the next periodic scan.
     /// </summary>
-    internal TimeSpan SearchPatience { get; init; } = TimeSpan.FromSeconds(4);
+    internal TimeSpan SearchTimeout { get; init; } = TimeSpan.FromSeconds(4);
 
     /// <summary>How long a kill waits for the list of the process's open files.</summary>
-    internal TimeSpan ListPatience { get; init; } = TimeSpan.FromSeconds(1);
+    internal TimeSpan ListTimeout { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -22,11 +22,11 @@ internal static class PageCache
         foreach (var image in images)
         {
             if (image.StartsWith("/dev/", StringComparison.Ordinal) && !IsDisk(image)) continue;
-            var fd = FileOwner.Open(image, out var error);
+            var fd = RootSquashFileAccess.Open(image, out var error);
             if (fd >= 0)
             {
-                if (Native.Fsync(fd) != 0) error = Marshal.GetLastPInvokeError();
-                _ = Native.Close(fd);
+                if (LinuxNative.Fsync(fd) != 0) error = Marshal.GetLastPInvokeError();
+                _ = LinuxNative.Close(fd);
             }
 
             if (error is not (0 or NoEntry or NoDevice or NoDirectory or Invalid or ReadOnlyFileSystem or WrongMediumType))

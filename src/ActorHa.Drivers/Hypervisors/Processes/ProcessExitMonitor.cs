@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Hypervisors.Processes;
 internal sealed class ProcessExitMonitor : IDisposable
 {
     private readonly Dictionary<int, (PidFd Fd, bool Reap, Action<ProcessExitStatus?> Ended)> _watched = [];
-    private readonly int _wake = Native.EventFd(0, Native.OCloseOnExec | Native.ONonBlock);
+    private readonly int _wake = LinuxNative.EventFd(0, LinuxNative.OCloseOnExec | LinuxNative.ONonBlock);
     private readonly Thread _thread;
     private volatile bool _stop;
 
@@ -24,7 +24,8 @@ internal sealed class ProcessExitMonitor : IDisposable
     /// exit status if <paramref name="reap"/> says that the agent spawned the process, and otherwise null.
     /// </summary>
     /// <remarks>
-    /// Reap only children of <see cref="Spawn"/>. .NET ends the whole program if other code reaps a child of its <c>Process</c> class.
+    /// Reap only children of <see cref="DetachedProcess"/>. .NET ends the whole program if other code reaps a child of its <c>Process</c>
+    /// class.
     /// </remarks>
     internal void Add(PidFd fd, bool reap, Action<ProcessExitStatus?> ended)
     {
@@ -42,27 +43,27 @@ internal sealed class ProcessExitMonitor : IDisposable
         lock (_watched) _stop = true;
         Wake();
         _thread.Join();
-        _ = Native.Close(_wake);
+        _ = LinuxNative.Close(_wake);
         foreach (var (fd, _, _) in _watched.Values) fd.Dispose();
         _watched.Clear();
     }
 
-    private void Wake() => _ = Native.Write(_wake, BitConverter.GetBytes(1L), 8);
+    private void Wake() => _ = LinuxNative.Write(_wake, BitConverter.GetBytes(1L), 8);
 
     private void Run()
     {
         var drain = new byte[8];
         while (!_stop)
         {
-            Native.PollFd[] fds;
+            LinuxNative.PollFd[] fds;
             lock (_watched)
                 fds =
                 [
-                    new() { Fd = _wake, Events = Native.PollIn },
-                    .. _watched.Keys.Select(fd => new Native.PollFd { Fd = fd, Events = Native.PollIn }),
+                    new() { Fd = _wake, Events = LinuxNative.PollIn },
+                    .. _watched.Keys.Select(fd => new LinuxNative.PollFd { Fd = fd, Events = LinuxNative.PollIn }),
                 ];
-            if (Native.Poll(fds, (nuint)fds.Length, -1) <= 0) continue;
-            if (fds[0].Returned != 0) _ = Native.Read(_wake, drain, 8);
+            if (LinuxNative.Poll(fds, (nuint)fds.Length, -1) <= 0) continue;
+            if (fds[0].Returned != 0) _ = LinuxNative.Read(_wake, drain, 8);
             foreach (var ready in fds.AsSpan(1))
                 if (ready.Returned != 0) End(ready.Fd);
         }
@@ -82,7 +83,7 @@ internal sealed class ProcessExitMonitor : IDisposable
     private static ProcessExitStatus? Reap(int fd)
     {
         var info = new byte[128];
-        if (Native.WaitId(3, fd, info, 5) != 0 || BitConverter.ToInt32(info) == 0) return null;
+        if (LinuxNative.WaitId(3, fd, info, 5) != 0 || BitConverter.ToInt32(info) == 0) return null;
         var status = BitConverter.ToInt32(info, 24);
         return new ProcessExitStatus(WasSignalled: BitConverter.ToInt32(info, 8) != 1, status);
     }

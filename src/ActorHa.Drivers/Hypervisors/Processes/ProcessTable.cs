@@ -30,7 +30,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
     /// <summary>
     /// The pid that the scan is reading, for error messages. The read hangs if a stuck thread has locked that process's memory.
     /// </summary>
-    internal int At => _at;
+    internal int CurrentPid => _at;
 
     /// <summary>Finds all VM processes. A start waits for this, so it uses plain system calls: some hundred processes take 2 ms.</summary>
     /// <exception cref="IOException">The table could not be read (out of descriptors): nothing is known.</exception>
@@ -78,7 +78,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         if (file.Contains("qemu", StringComparison.Ordinal) || file.Contains("kvm", StringComparison.Ordinal)) return true;
         if (file.StartsWith("systemd-run", StringComparison.Ordinal)) return true;
         return read($"/proc/{pid}/comm") is { } name
-            && Encoding.UTF8.GetString(name).StartsWith(Arguments.NameMark, StringComparison.Ordinal);
+            && Encoding.UTF8.GetString(name).StartsWith(QemuProcessArguments.NameMark, StringComparison.Ordinal);
     }
 
     /// <summary>One process; null where it is gone or no VM.</summary>
@@ -138,16 +138,17 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
     /// </summary>
     private VmProcess? ByName(int pid, string name)
     {
-        if (Arguments.IsQemu(name) || name.StartsWith("qemu-system", StringComparison.Ordinal)) return ByPidFile(pid);
-        if (!name.StartsWith(Arguments.NameMark, StringComparison.Ordinal) || name.Length == Arguments.NameMark.Length) return null;
-        var vm = new VmProcess(new VmName(name[Arguments.NameMark.Length..]), null, pid, null, [])
+        if (QemuProcessArguments.IsQemu(name) || name.StartsWith("qemu-system", StringComparison.Ordinal)) return ByPidFile(pid);
+        if (!name.StartsWith(QemuProcessArguments.NameMark, StringComparison.Ordinal)
+            || name.Length == QemuProcessArguments.NameMark.Length) return null;
+        var vm = new VmProcess(new VmName(name[QemuProcessArguments.NameMark.Length..]), null, pid, null, [])
         {
-            NameIsCut = name.Length >= NameLength,
+            IsNameTruncated = name.Length >= NameLength,
         };
-        if (!vm.NameIsCut) return vm;
+        if (!vm.IsNameTruncated) return vm;
         foreach (var known in NamesLike(vm))
             if (read(Path.Combine(runtimeDirectory, known.Value, "pid")) is { } file && Encoding.UTF8.GetString(file).Trim() == $"{pid}")
-                return vm with { Vm = known, NameIsCut = false };
+                return vm with { Vm = known, IsNameTruncated = false };
         return vm;
     }
 
@@ -175,39 +176,40 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
 
         var claimed = qemu.Claimed = qemu.Named is { } named ? Claim(named, qemu.Words) : null;
         _qemus[pid] = qemu;
-        return claimed is { IsNobodys: false } ? claimed : null;
+        return claimed is { IsUnmanaged: false } ? claimed : null;
     }
 
     /// <summary>A process by its arguments, and by what the hypervisor that made it knows of it.</summary>
     internal VmProcess? Parse(int pid, IReadOnlyList<string> arguments) =>
-        Arguments.Read(pid, arguments) is { } process && Claim(process, arguments) is { IsNobodys: false } claimed ? claimed : null;
+        QemuProcessArguments.Read(pid, arguments) is { } process
+            && Claim(process, arguments) is { IsUnmanaged: false } claimed ? claimed : null;
 
     private VmProcess Claim(VmProcess process, IReadOnlyList<string> arguments)
     {
         foreach (var one in backends)
             if (one.Claim(process, arguments) is { } claimed)
-                return one.IsOtherGuest(claimed) ? claimed with { IsNobodys = true } : claimed;
+                return one.IsOtherGuest(claimed) ? claimed with { IsUnmanaged = true } : claimed;
         return process;
     }
 
     /// <summary>Reads a file of <c>/proc</c>; null where it is not there.</summary>
     internal static byte[]? ReadFile(string path)
     {
-        var fd = Native.Open(path, Native.OReadOnly | Native.OCloseOnExec, 0);
+        var fd = LinuxNative.Open(path, LinuxNative.OReadOnly | LinuxNative.OCloseOnExec, 0);
         // Any other error must throw: a process that cannot be read may still exist.
         if (fd < 0) return Marshal.GetLastPInvokeError() is NoEntry or NoProcess or NoAccess ? null : throw Failure(path);
         var buffer = ArrayPool<byte>.Shared.Rent(128 * 1024);
         try
         {
             // One read brings all: the kernel fills whatever buffer it is given.
-            var length = (int)Native.Read(fd, buffer, buffer.Length);
+            var length = (int)LinuxNative.Read(fd, buffer, buffer.Length);
             if (length < 0) return Marshal.GetLastPInvokeError() is NoProcess ? null : throw Failure(path);
             return buffer[..length];
         }
         finally
         {
             ArrayPool<byte>.Shared.Return(buffer);
-            _ = Native.Close(fd);
+            _ = LinuxNative.Close(fd);
         }
     }
 
@@ -224,7 +226,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         var files = new List<string>();
         try
         {
-            foreach (var (fd, _) in Folder.List($"/proc/{pid}/fd") ?? [])
+            foreach (var (fd, _) in NativeDirectory.List($"/proc/{pid}/fd") ?? [])
                 if (new FileInfo($"/proc/{pid}/fd/{fd}").LinkTarget is ['/', ..] target) files.Add(target);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -17,7 +17,7 @@ internal sealed class QemuProcess
     {
         (Pid, _line) = (pid, line);
         Words = Encoding.UTF8.GetString(line).TrimEnd('\0').Split('\0');
-        Named = Arguments.Read(pid, Words);
+        Named = QemuProcessArguments.Read(pid, Words);
         MemoryMb = QemuArguments.HostMemoryMb(Words);
         _disks = new(ReadDisks);
     }
@@ -47,7 +47,7 @@ internal sealed class QemuProcess
     internal static QemuProcess? Read(int pid, byte[] line, QemuProcess? known)
     {
         if (known is not null && known._line.AsSpan().SequenceEqual(line)) return known;
-        var isQemu = Arguments.IsQemu(Encoding.UTF8.GetString(line, 0, Math.Max(0, Array.IndexOf(line, (byte)0))));
+        var isQemu = QemuProcessArguments.IsQemu(Encoding.UTF8.GetString(line, 0, Math.Max(0, Array.IndexOf(line, (byte)0))));
         if (!isQemu && line.AsSpan().IndexOf("-name"u8) < 0) return null;
         var process = new QemuProcess(pid, line);
         return isQemu || process.Named is not null ? process : null;

@@ -10,7 +10,7 @@ internal sealed class SingleFlightWorker<T>(Func<T> work)
     private Task<T>? _running;
     private Task<T>? _next;
 
-    internal Task<T> Ask()
+    internal Task<T> RunAsync()
     {
         lock (_gate)
         {

@@ -22,7 +22,7 @@ internal sealed class VmOperationQueue
     private CancellationTokenSource? _starting;
     private CancellationTokenSource? _grace;
     private int _kills;
-    private Task<Departure>[] _ends = [];
+    private Task<MigrationExit>[] _ends = [];
 
     internal VmOperationQueue(Func<IEnumerable<string>, string?> flush) => _flush = new SingleFlightWorker<string?>(() => flush(Images));
 
@@ -30,19 +30,19 @@ internal sealed class VmOperationQueue
     internal IReadOnlyCollection<string> Images { get; private set; } = [];
 
     /// <summary>Replaces the known images with those of a new process.</summary>
-    internal void Begin(IReadOnlyCollection<string> images)
+    internal void ResetImages(IReadOnlyCollection<string> images)
     {
         lock (_stateLock) Images = images;
     }
 
     /// <summary>Adds images that the next stop must flush.</summary>
-    internal void Learn(IEnumerable<string> images)
+    internal void AddImages(IEnumerable<string> images)
     {
         lock (_stateLock) Images = new HashSet<string>([.. Images, .. images]);
     }
 
     /// <summary>A process of the VM has ended; <paramref name="departure"/> says whether by a migration.</summary>
-    internal void NoteEnd(Task<Departure> departure)
+    internal void NoteEnd(Task<MigrationExit> departure)
     {
         lock (_stateLock)
         {
@@ -59,25 +59,25 @@ internal sealed class VmOperationQueue
     }
 
     /// <summary>Whether a process has ended by a migration since the last start. Every stop repeats it.</summary>
-    internal async Task<Departure> DepartureAsync()
+    internal async Task<MigrationExit> DepartureAsync()
     {
         var all = Task.WhenAll(Volatile.Read(ref _ends));
         await Task.WhenAny(all, Task.Delay(EndTimeout));
-        return all.IsCompletedSuccessfully ? all.Result.DefaultIfEmpty().Max() : Departure.Possible;
+        return all.IsCompletedSuccessfully ? all.Result.DefaultIfEmpty().Max() : MigrationExit.Possible;
     }
 
     /// <summary>
     /// Flushes all images in a run that begins after this call. Runs are shared, because a flush may hang and stops are retried each
     /// second.
     /// </summary>
-    internal Task<string?> FlushAsync() => _flush.Ask();
+    internal Task<string?> FlushAsync() => _flush.RunAsync();
 
     /// <summary>Adds a process's open files to the images, on a separate thread. A listing that is still running is reused.</summary>
     internal Task ListAsync(int pid, Func<int, List<string>> list)
     {
         if (!_listings.TryGetValue(pid, out var listing) || listing.IsCompleted)
             _listings[pid] = listing = Task.Factory.StartNew(
-                () => Learn(list(pid)), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                () => AddImages(list(pid)), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return listing;
     }
 

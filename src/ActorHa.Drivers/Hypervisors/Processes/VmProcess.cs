@@ -14,7 +14,7 @@ internal sealed record VmProcess(VmName Vm, Epoch? Epoch, int Pid, string? QmpSo
     internal string? Id { get; init; }
 
     /// <summary>The process is an unmanaged guest of its hypervisor, even if it has a managed VM's name.</summary>
-    internal bool IsNobodys { get; init; }
+    internal bool IsUnmanaged { get; init; }
 
     /// <summary>The process only waits for its child, which runs the guest (<c>-daemonize</c>).</summary>
     internal bool IsLauncher { get; init; }
@@ -29,8 +29,8 @@ internal sealed record VmProcess(VmName Vm, Epoch? Epoch, int Pid, string? QmpSo
     internal string? GuestAgentSocket { get; init; }
 
     /// <summary>The kernel has truncated the name, so the process may belong to any VM whose name begins with it.</summary>
-    internal bool NameIsCut { get; init; }
+    internal bool IsNameTruncated { get; init; }
 
     /// <summary>Whether it is that VM's, or may be.</summary>
-    internal bool Is(VmName vm) => Vm == vm || (NameIsCut && vm.Value.StartsWith(Vm.Value, StringComparison.Ordinal));
+    internal bool Is(VmName vm) => Vm == vm || (IsNameTruncated && vm.Value.StartsWith(Vm.Value, StringComparison.Ordinal));
 }

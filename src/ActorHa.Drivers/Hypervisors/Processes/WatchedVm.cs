@@ -20,14 +20,14 @@ internal sealed class WatchedVm : IDisposable
     private static readonly TimeSpan AdoptedRetryInterval = TimeSpan.FromSeconds(1);
     private readonly Func<VmNotice, Task> _publish;
     private readonly TaskCompletionSource<string?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<Qmp?> _qmpReady = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<QmpConnection?> _qmpReady = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<bool> _startResult = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<Departure> _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<MigrationExit> _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopMonitoring = new();
-    private readonly MigrationSigns _signs = new();
-    private readonly ResetLimit _resets = new();
+    private readonly QmpMigrationDetector _signs = new();
+    private readonly GuestResetThrottle _resets = new();
     private Task _listening = Task.CompletedTask;
-    private volatile Qmp? _qmp;
+    private volatile QmpConnection? _qmp;
     private string? _shutdownReason;
     private readonly Dictionary<string, long> _ioErrors = [];
     private bool _isPauseReported;
@@ -62,28 +62,28 @@ internal sealed class WatchedVm : IDisposable
     internal Task<string?> Ended => _ended.Task;
 
     /// <summary>Completes soon after the exit, with whether the VM was migrated.</summary>
-    internal Task<Departure> Departed => _moved.Task;
+    internal Task<MigrationExit> Departed => _moved.Task;
 
-    /// <summary>See <see cref="MigrationSigns.WasMigrated"/>.</summary>
+    /// <summary>See <see cref="QmpMigrationDetector.WasMigrated"/>.</summary>
     internal bool WasMigrated => _signs.WasMigrated;
 
-    /// <summary>See <see cref="MigrationSigns.NoteOwn"/>.</summary>
+    /// <summary>See <see cref="QmpMigrationDetector.NoteOwn"/>.</summary>
     internal void NoteOwnMigration(bool isUnderWay) => _signs.NoteOwn(isUnderWay);
 
     /// <summary>Whether QMP shows a running guest, which is neither paused nor being migrated.</summary>
     internal bool IsKnownToRun => !_signs.MayHaveMoved;
 
     /// <summary>Raised with the name of each QMP event, on the thread that reads the connection.</summary>
-    internal event Action<string>? Heard;
+    internal event Action<string>? QmpEventReceived;
 
     /// <summary>Completes with the QMP connection when QEMU has answered its first command, or with null if it never does.</summary>
-    internal Task<Qmp?> Greeted => _qmpReady.Task;
+    internal Task<QmpConnection?> QmpReady => _qmpReady.Task;
 
     /// <summary>Notes the result of the start. The process's exit is reported only if the start has succeeded.</summary>
-    internal void Answer(bool started) => _startResult.TrySetResult(started);
+    internal void NoteStartResult(bool started) => _startResult.TrySetResult(started);
 
     /// <summary>Marks the coming exit as intended, so that it is not reported.</summary>
-    internal void Order() => _isExitIntended = true;
+    internal void ExpectExit() => _isExitIntended = true;
 
     internal bool Kill() => Handle.Kill();
 
@@ -125,19 +125,19 @@ internal sealed class WatchedVm : IDisposable
         };
         await _publish(new VmNotice(Process.Vm, Process.Epoch, Process.Pid, kind, why)
         {
-            MayHaveMoved = moved >= Departure.Possible,
-            WasMigrated = moved == Departure.Migrated,
+            MayHaveMoved = moved >= MigrationExit.Possible,
+            WasMigrated = moved == MigrationExit.Migrated,
             EndedBy = task is null ? null : await task,
         });
     }
 
-    private async Task<Departure> AskWhetherMovedAsync(bool isJustSpawned)
+    private async Task<MigrationExit> AskWhetherMovedAsync(bool isJustSpawned)
     {
         // Our own child that never answered had no guest to migrate.
-        if (isJustSpawned && Greeted.Result is null) return Departure.None;
-        if (WasMigrated) return Departure.Migrated;
-        if (Process.QmpSocket is not null) return _signs.MayHaveMoved ? Departure.Possible : Departure.None;
-        return Backend is null ? Departure.Possible : await AskAsync(() => Backend.DepartureAsync(Process), Departure.Possible);
+        if (isJustSpawned && QmpReady.Result is null) return MigrationExit.None;
+        if (WasMigrated) return MigrationExit.Migrated;
+        if (Process.QmpSocket is not null) return _signs.MayHaveMoved ? MigrationExit.Possible : MigrationExit.None;
+        return Backend is null ? MigrationExit.Possible : await AskAsync(() => Backend.DepartureAsync(Process), MigrationExit.Possible);
     }
 
     /// <summary>Asks the backend about the exit. Returns the fallback value if the hypervisor hangs or fails.</summary>
@@ -154,9 +154,9 @@ internal sealed class WatchedVm : IDisposable
         {
             try
             {
-                var qmp = await Qmp.ConnectAsync(path, _stopMonitoring.Token);
+                var qmp = await QmpConnection.ConnectAsync(path, _stopMonitoring.Token);
                 _qmp = qmp;
-                if (isJustSpawned) _signs.HearFromStart();
+                if (isJustSpawned) _signs.NoteConnectedFromStart();
                 _listening = ListenAsync(qmp);
                 // The greeting comes from QEMU's monitor thread while its disks are still being opened. The first command
                 // is carried out by the main loop: only its reply says that the machine is there.
@@ -176,13 +176,13 @@ internal sealed class WatchedVm : IDisposable
         }
     }
 
-    private async Task ListenAsync(Qmp qmp)
+    private async Task ListenAsync(QmpConnection qmp)
     {
         using var _ = qmp;
         var listening = qmp.ListenAsync(OnQmpEvent);
         try
         {
-            await Greeted.WaitAsync(_stopMonitoring.Token);
+            await QmpReady.WaitAsync(_stopMonitoring.Token);
             // An adopted VM's earlier events are lost, so query the state that they have led to.
             await AskStateAsync(qmp);
         }
@@ -193,15 +193,15 @@ internal sealed class WatchedVm : IDisposable
 
         await listening;
         // If the connection closes long before the process exits, events may be missing.
-        if (await Task.WhenAny(Ended, Task.Delay(LastEventsTimeout)) != Ended) _signs.LoseLine();
+        if (await Task.WhenAny(Ended, Task.Delay(LastEventsTimeout)) != Ended) _signs.NoteConnectionLost();
     }
 
     /// <summary>Queries and reports the guest's run state. For some causes of a pause, QEMU sends only a plain STOP event.</summary>
-    private async Task AskStateAsync(Qmp qmp)
+    private async Task AskStateAsync(QmpConnection qmp)
     {
         var (before, resumes) = (_resumeCount, _signs.Resumes);
         if (await qmp.AskAsync("query-status", _stopMonitoring.Token) is not { } s || !s.TryGetProperty("status", out var status)) return;
-        _signs.HearStatus(status.GetString(), resumes);
+        _signs.OnStatus(status.GetString(), resumes);
         // No event tells the end of a migration that somebody else has begun.
         if (status.GetString() == "finish-migrate") _ = AskAgainAsync(qmp, LastEventsTimeout / 20);
         switch (status.GetString())
@@ -227,7 +227,7 @@ internal sealed class WatchedVm : IDisposable
         }
     }
 
-    private async Task AskAgainAsync(Qmp qmp, TimeSpan after = default)
+    private async Task AskAgainAsync(QmpConnection qmp, TimeSpan after = default)
     {
         try
         {
@@ -274,8 +274,8 @@ internal sealed class WatchedVm : IDisposable
 
     private void OnQmpEvent(string name, JsonElement data)
     {
-        _signs.HearEvent(name, data);
-        Heard?.Invoke(name);
+        _signs.OnEvent(name, data);
+        QmpEventReceived?.Invoke(name);
         switch (name)
         {
             case "SHUTDOWN" when data.ValueKind == JsonValueKind.Object:
@@ -297,7 +297,7 @@ internal sealed class WatchedVm : IDisposable
             case "RESET":
                 // A guest that QEMU lets run after its panic reboots by itself, and nothing is resumed.
                 if (IsGuestsOwn(data)) NoteResume();
-                if (_resets.IsNews()) Publish(GuestNews.Reset(IsGuestsOwn(data)));
+                if (_resets.ShouldReport()) Publish(GuestEvent.Reset(IsGuestsOwn(data)));
                 break;
         }
     }
@@ -314,10 +314,10 @@ internal sealed class WatchedVm : IDisposable
             _resumeCount++;
             _ioErrors.Clear();
         }
-        if (wasPauseReported) Publish(GuestNews.Resumed);
+        if (wasPauseReported) Publish(GuestEvent.Resumed);
     }
 
-    private void Publish(GuestNews news) => _ = _publish(news.About(Process));
+    private void Publish(GuestEvent news) => _ = _publish(news.About(Process));
 
     /// <summary>Stops monitoring, and closes the QMP connection so that the next agent can use it. The process keeps running.</summary>
     public void Dispose()

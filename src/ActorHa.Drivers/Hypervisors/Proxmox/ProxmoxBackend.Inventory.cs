@@ -8,7 +8,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 // All VMs of this node, and which of them are the cluster's. Proxmox gives a destroyed VM's ID to the next new one.
 internal abstract partial class ProxmoxBackend
 {
-    private readonly NodeGuests _inventory;
+    private readonly ProxmoxNodeInventory _inventory;
 
     public void KnowIdentities(IReadOnlyDictionary<VmName, string> identities) => _numbers.KnowIdentities(identities);
 

@@ -20,33 +20,33 @@ internal abstract partial class ProxmoxBackend
     /// <summary>Options for each of our migrations.</summary>
     protected virtual string[] MigrationOptions => [];
 
-    public async Task<Departure> DepartureAsync(VmProcess process)
+    public async Task<MigrationExit> DepartureAsync(VmProcess process)
     {
-        if (process.Id is not { } id) return Departure.Possible;
+        if (process.Id is not { } id) return MigrationExit.Possible;
         try
         {
             // Tasks first: a migration that ends between the two looks has moved the file by then.
             var work = await WorkAsync(CancellationToken.None).WaitAsync(MovedTimeout);
-            if (await ReadAsync(id).WaitAsync(MovedTimeout) is not { } file) return Departure.Possible;
+            if (await ReadAsync(id).WaitAsync(MovedTimeout) is not { } file) return MigrationExit.Possible;
             // The move of the file is the commit. Between hosts of the cluster, ActorHa moves files too.
-            if (!_hosts.Has(file.Node)) return Departure.Migrated;
-            if (file.IsMigrating || work.Exists(w => w.IsMigrationOf(id))) return Departure.Possible;
-            return file.Node == _self || _hosts.IsOver(file.Node) ? Departure.None : Departure.Possible;
+            if (!_hosts.Has(file.Node)) return MigrationExit.Migrated;
+            if (file.IsMigrating || work.Exists(w => w.IsMigrationOf(id))) return MigrationExit.Possible;
+            return file.Node == _self || _hosts.IsProvenOff(file.Node) ? MigrationExit.None : MigrationExit.Possible;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
         {
-            return Departure.Possible;
+            return MigrationExit.Possible;
         }
     }
 
     /// <summary>Runs a migration to its end. Proxmox waits only 10 s for a running replication job, so it is asked again.</summary>
-    protected async Task<ProgramEnd> MigrateAsync(ReplicatedVm vm, MemberName target, string[] options, CancellationToken giveUp)
+    protected async Task<ProxmoxProgramResult> MigrateAsync(ReplicatedVm vm, MemberName target, string[] options, CancellationToken giveUp)
     {
         if (vm.Jobs.Count > 0 && await HostStorage.OnThread(() => _jobs.Reverse(vm)) is { } why) throw new IOException(why);
         for (var began = Stopwatch.GetTimestamp(); ;)
         {
             var end = await CallAsync("migrate", vm.Id, [_files.NodeOf(target), .. options, .. MigrationOptions]);
-            if (end.Done || !vm.IsSentTo(target) || !MigrationLogOf(vm.Id).HasMetReplication) return end;
+            if (end.Succeeded || !vm.IsSentTo(target) || !MigrationLogOf(vm.Id).HasMetReplication) return end;
             if (_files.Find(vm.Id)?.Node != _self) return end;
             if (giveUp.IsCancellationRequested || Stopwatch.GetElapsedTime(began) > RunTimeout) return end;
         }

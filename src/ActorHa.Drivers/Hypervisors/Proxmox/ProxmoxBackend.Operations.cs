@@ -25,7 +25,7 @@ internal abstract partial class ProxmoxBackend
         return all.ToDictionary();
     }
 
-    private async Task<VmActivity> ActivityAsync(string id, List<PveTask> work, bool hasRebootRequest, TimeSpan readTimeout)
+    private async Task<VmActivity> ActivityAsync(string id, List<ProxmoxTaskProcess> work, bool hasRebootRequest, TimeSpan readTimeout)
     {
         var workers = work.FindAll(w => w.IsAbout(id, null));
         // The task may have just created another guest under this number.
@@ -43,7 +43,7 @@ internal abstract partial class ProxmoxBackend
     }
 
     /// <summary>Adds what Proxmox's tasks do not show.</summary>
-    protected abstract Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work, TimeSpan readTimeout);
+    protected abstract Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<ProxmoxTaskProcess> work, TimeSpan readTimeout);
 
     /// <summary>Whether Proxmox is to start the guest again by itself.</summary>
     protected abstract bool HasRebootRequest(string id);
@@ -54,9 +54,9 @@ internal abstract partial class ProxmoxBackend
     public RequestStart Identify(VmName vm, HookCall hook)
     {
         var id = _numbers.Managed.FirstOrDefault(managed => managed.Value == vm).Key ?? "";
-        var chain = TaskChain.Of(hook.Pid) ?? new TaskChain([]);
+        var chain = ProxmoxTaskChain.Of(hook.Pid) ?? new ProxmoxTaskChain([]);
         // qm resume starts a hibernated VM.
-        var nearest = chain.Links.Select(link => link.Upid).OfType<Upid>().FirstOrDefault();
+        var nearest = chain.Links.Select(link => link.Upid).OfType<ProxmoxTaskId>().FirstOrDefault();
         var task = chain.OperationOn(id) ?? nearest?.As(OperationKind.Start) ?? new HypervisorTask(OperationKind.Start, UnknownUser, "");
         var request = new RequestStart(vm, task);
         if (id.Length == 0) return request;
@@ -69,24 +69,24 @@ internal abstract partial class ProxmoxBackend
     }
 
     /// <summary>The operations that these processes are part of, without ours.</summary>
-    protected static List<HypervisorTask> OperationsOf(string id, List<PveTask> workers) =>
+    protected static List<HypervisorTask> OperationsOf(string id, List<ProxmoxTaskProcess> workers) =>
     [
-        .. workers.Where(w => w.Upid is not null).Select(w => TaskChain.Of(w.Pid)).OfType<TaskChain>()
+        .. workers.Where(w => w.Upid is not null).Select(w => ProxmoxTaskChain.Of(w.Pid)).OfType<ProxmoxTaskChain>()
             .Where(chain => !chain.IsOurs(id)).Select(chain => chain.OperationOn(id)).OfType<HypervisorTask>().Distinct(),
     ];
 
     /// <summary>The operation that is stopping the VM, or has stopped it. A crash during any other task is a crash.</summary>
-    protected HypervisorTask? StoppedBy(string id, List<PveTask> work)
+    protected HypervisorTask? StoppedBy(string id, List<ProxmoxTaskProcess> work)
     {
         // The note is written under the VM's lock, so it names the right one of several tasks.
         if (_stops.Read(id, work, () => IsRunning(id)) is { } noted) return noted;
         return OperationsOf(id, work.FindAll(task => IsStopping(id, task))).FirstOrDefault();
     }
 
-    private static bool IsStopping(string id, PveTask task)
+    private static bool IsStopping(string id, ProxmoxTaskProcess task)
     {
         if (task.Upid is not { StopsGuest: true } upid) return false;
-        if (upid.Vm != id || TaskChain.Of(task.Pid) is not { } chain) return false;
+        if (upid.Vm != id || ProxmoxTaskChain.Of(task.Pid) is not { } chain) return false;
         // A migration that has failed ends its process on the target with qm stop.
         return !chain.Links.Any(link => link.CallOn(id)?.Contains("--migratedfrom") == true);
     }
@@ -97,6 +97,6 @@ internal abstract partial class ProxmoxBackend
     private bool IsRebootDue(string id, bool isUnattended)
     {
         if (!isUnattended) _rebootSince.TryRemove(id, out _);
-        return isUnattended && Stopwatch.GetElapsedTime(_rebootSince.GetOrAdd(id, Stopwatch.GetTimestamp())) < _options.Patience / 4;
+        return isUnattended && Stopwatch.GetElapsedTime(_rebootSince.GetOrAdd(id, Stopwatch.GetTimestamp())) < _options.CallTimeout / 4;
     }
 }

@@ -14,9 +14,9 @@ internal abstract partial class ProxmoxBackend : IReplicatesDisks
 {
     private readonly ZfsPools _zfs;
     private readonly ReplicationJobs _jobs;
-    private readonly KeptCopies _kept;
-    private readonly PoolRoom _poolSpace;
-    private readonly StepWaits _waits;
+    private readonly KeptZfsCopies _kept;
+    private readonly ReplicaSpaceCheck _poolSpace;
+    private readonly ReplicationStepWaiter _waits;
     private readonly ConcurrentDictionary<string, SingleFlightWorker<ReplicationFacts>> _replicaLooks = new();
     private readonly ConcurrentDictionary<string, Lock> _steps = new();
 
@@ -25,11 +25,12 @@ internal abstract partial class ProxmoxBackend : IReplicatesDisks
     {
         try
         {
-            return await _replicaLooks.GetOrAdd(definition.Text, id => new(() => FactsOf(id))).Ask().WaitAsync(_options.Patience, cancel);
+            return await _replicaLooks.GetOrAdd(definition.Text, id => new(() => FactsOf(id))).RunAsync()
+                .WaitAsync(_options.CallTimeout, cancel);
         }
         catch (Exception e) when (e is TimeoutException or UnauthorizedAccessException)
         {
-            throw new IOException(e is TimeoutException ? HostStorage.Silent : e.Message, e);
+            throw new IOException(e is TimeoutException ? HostStorage.NoAnswerMessage : e.Message, e);
         }
     }
 
@@ -114,7 +115,8 @@ internal abstract partial class ProxmoxBackend : IReplicatesDisks
         if (vm.WhyNotMigrate(target) is not null) return vm.Unreplicated ?? $"no replication job leads to {target}";
         if (_locks.AwaitIdle(vm.Id, vm.File, cancel) is { } busy) return busy.Why;
         var end = MigrateAsync(vm, target, [], cancel).GetAwaiter().GetResult();
-        return _files.Find(vm.Id)?.Node == target ? null : $"{_files.Kind.Program} migrate: {MigrationLogOf(vm.Id).Error ?? end.Said}";
+        return _files.Find(
+            vm.Id)?.Node == target ? null : $"{_files.Kind.Program} migrate: {MigrationLogOf(vm.Id).Error ?? end.LastOutput}";
     }
 
     /// <summary>See <see cref="ReplicationAction.Send"/>.</summary>

@@ -24,7 +24,7 @@ internal abstract partial class ProxmoxBackend
         var from = UsableReplica(id, step, cancel).Vm.File.Node;
         string? WhyOnline() => _quorum.Ensure(cancel)?.Why ?? (_files.IsOnline(from) ? $"Proxmox still sees {from} online" : null);
         // With a proof, pvesr can load while Proxmox is still waiting for the dead node.
-        if (!_hosts.IsOver(from)) _waits.Until(WhyOnline, cancel);
+        if (!_hosts.IsProvenOff(from)) _waits.Until(WhyOnline, cancel);
         _waits.Until(() => _quorum.Ensure(cancel)?.Why ?? _jobs.Disable(_files.JobsOf(id)), cancel);
         _waits.Until(WhyOnline, cancel);
 
@@ -47,7 +47,7 @@ internal abstract partial class ProxmoxBackend
         }
 
         StartRefusal? WhyNotFetch(VmFile file) => (WhyNotOn(from, new(id, file, _files)) ?? WhyOnline()) is { } why ? new(why) : null;
-        if (_relocator.Bring(id, WhyNotFetch, cancel) is { } refusal) throw new IOException(refusal.Why);
+        if (_relocator.MoveHere(id, WhyNotFetch, cancel) is { } refusal) throw new IOException(refusal.Why);
         _network.Fetched(id);
         CreateCloudInit(vm);
         return common;
@@ -77,7 +77,7 @@ internal abstract partial class ProxmoxBackend
         try
         {
             var look = HostStorage.OnThread(() => _prerequisites.Missing(vm.Id, vm.File).FirstOrDefault());
-            return look.WaitAsync(_options.Patience, cancel).GetAwaiter().GetResult();
+            return look.WaitAsync(_options.CallTimeout, cancel).GetAwaiter().GetResult();
         }
         catch (TimeoutException)
         {

@@ -27,69 +27,70 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
 
     protected readonly ProxmoxOptions _options;
     protected readonly MemberName _self;
-    private readonly Permits _permits;
-    protected readonly VmNumbers _numbers;
-    protected readonly ClusterHosts _hosts;
-    protected readonly ClusterFiles _files;
-    private readonly PveProgram _programs;
+    private readonly StartPermitFiles _permits;
+    protected readonly ProxmoxVmIdMap _numbers;
+    protected readonly HostFenceStates _hosts;
+    protected readonly ProxmoxClusterFiles _files;
+    private readonly ProxmoxProgramRunner _programs;
     private readonly VmConfigRelocator _relocator;
-    protected readonly VmStarter _starter;
-    private readonly VmDescriber _descriptions;
-    private readonly Search<PveTask> _work;
-    private readonly PveQuorum _quorum;
-    private readonly Locks _locks;
-    private readonly Prerequisites _prerequisites;
-    private readonly StopNotes _stops;
-    protected readonly SavedMemory _memory;
-    private readonly VmNetwork _network;
+    protected readonly ProxmoxVmStarter _starter;
+    private readonly ProxmoxVmDescriber _descriptions;
+    private readonly ProcessScanner<ProxmoxTaskProcess> _work;
+    private readonly ProxmoxQuorumControl _quorum;
+    private readonly ProxmoxLocks _locks;
+    private readonly ProxmoxPrerequisites _prerequisites;
+    private readonly HookStopRecords _stops;
+    protected readonly SavedMemoryGuard _memory;
+    private readonly ProxmoxVmNetwork _network;
     protected readonly Action<string> _log;
     private readonly ConcurrentDictionary<string, SingleFlightWorker<VmFile?>> _readers = new();
-    private readonly ConcurrentDictionary<string, Task<ProgramEnd>> _calls = new();
+    private readonly ConcurrentDictionary<string, Task<ProxmoxProgramResult>> _calls = new();
     private readonly ConcurrentDictionary<string, long> _here = new();
     private DelegatedStart _starts = null!;
     private IVmProcessMonitor _processes = null!;
 
-    protected ProxmoxBackend(HypervisorOptions options, ProxmoxKind kind)
+    protected ProxmoxBackend(HypervisorOptions options, ProxmoxGuestKind kind)
     {
         _options = options.Proxmox;
         _self = options.Qemu.Host;
-        _log = options.Say;
-        _stops = new StopNotes(Path.Combine(options.Qemu.RuntimeDirectory, Permits.Folder, Hook), _options.TaskLogs);
-        _permits = new Permits(options.Qemu.RuntimeDirectory);
-        _numbers = new VmNumbers(PidOf);
-        _hosts = new ClusterHosts(_self);
-        _files = new ClusterFiles(_options.Directory, _self) { Kind = kind };
-        _work = new Search<PveTask>(PveTask.Now, () => PveTask.OfPerl(ProcessTable.ReadFile), _options.Patience);
-        _programs = new PveProgram(Path.Combine(options.Qemu.RuntimeDirectory, ".proxmox"));
-        _quorum = new PveQuorum(_files, _hosts, _self, _options.WritePatience, Pvecm, options.Say);
-        _relocator = new VmConfigRelocator(_files, _quorum, _self, _options.WritePatience, options.Say);
+        _log = options.Log;
+        _stops = new HookStopRecords(Path.Combine(options.Qemu.RuntimeDirectory, StartPermitFiles.Folder, Hook), _options.TaskLogs);
+        _permits = new StartPermitFiles(options.Qemu.RuntimeDirectory);
+        _numbers = new ProxmoxVmIdMap(PidOf);
+        _hosts = new HostFenceStates(_self);
+        _files = new ProxmoxClusterFiles(_options.Directory, _self) { Kind = kind };
+        _work = new ProcessScanner<ProxmoxTaskProcess>(
+            ProxmoxTaskProcess.Now, () => ProxmoxTaskProcess.OfPerl(ProcessTable.ReadFile), _options.CallTimeout);
+        _programs = new ProxmoxProgramRunner(Path.Combine(options.Qemu.RuntimeDirectory, ".proxmox"));
+        _quorum = new ProxmoxQuorumControl(_files, _hosts, _self, _options.WriteTimeout, Pvecm, options.Log);
+        _relocator = new VmConfigRelocator(_files, _quorum, _self, _options.WriteTimeout, options.Log);
         // Asked on a start's own thread.
-        PveTask? Worker(string id, VmFile file) => WorkerAsync(id, file, CancellationToken.None).GetAwaiter().GetResult();
-        _locks = new Locks(Worker, id => Call("unlock", id), _options.Patience, options.Say);
-        _memory = new SavedMemory(_files, id => Call("set", id, "--delete", "vmstate"), options.Say);
-        _network = new VmNetwork(_files, _options);
-        _starter = new VmStarter(_files, _numbers, _hosts, _self, _relocator, _quorum, _locks, _memory, _network, options.Say);
-        var onboot = new OnbootOverride(_files, _numbers, (id, on) => Call("set", id, "--onboot", on ? "1" : "0"), options.Say);
-        _descriptions = new VmDescriber(
+        ProxmoxTaskProcess? Worker(string id, VmFile file) => WorkerAsync(id, file, CancellationToken.None).GetAwaiter().GetResult();
+        _locks = new ProxmoxLocks(Worker, id => Call("unlock", id), _options.CallTimeout, options.Log);
+        _memory = new SavedMemoryGuard(_files, id => Call("set", id, "--delete", "vmstate"), options.Log);
+        _network = new ProxmoxVmNetwork(_files, _options);
+        _starter = new ProxmoxVmStarter(_files, _numbers, _hosts, _self, _relocator, _quorum, _locks, _memory, _network, options.Log);
+        var onboot = new OnbootOverride(_files, _numbers, (id, on) => Call("set", id, "--onboot", on ? "1" : "0"), options.Log);
+        _descriptions = new ProxmoxVmDescriber(
             _files, _numbers, _hosts, _quorum, _self, _starter, _relocator, onboot, RunsHere, IsRunning, _memory)
         {
             RunsByOurStart = RunsByOurStart,
             TroubleOf = TroubleOf,
-            Tag = new ManagedTag(_files, _numbers, (id, options) => Call("set", id, options)),
+            Tag = new ManagedGuestTag(_files, _numbers, (id, options) => Call("set", id, options)),
         };
-        _inventory = new NodeGuests(_files, _self);
-        _prerequisites = new Prerequisites(_files, _self, _options.HostRoot);
+        _inventory = new ProxmoxNodeInventory(_files, _self);
+        _prerequisites = new ProxmoxPrerequisites(_files, _self, _options.HostRoot);
         _zfs = new ZfsPools(new StorageSystem(), _options.Zfs);
-        _jobs = new ReplicationJobs(_options, _programs, _self, options.Say);
-        _kept = new KeptCopies(_files, _zfs, _self, options.Say);
-        _poolSpace = new PoolRoom(_options.Directory, _zfs, _kept, _self);
-        _waits = new StepWaits(_options);
+        _jobs = new ReplicationJobs(_options, _programs, _self, options.Log);
+        _kept = new KeptZfsCopies(_files, _zfs, _self, options.Log);
+        _poolSpace = new ReplicaSpaceCheck(_options.Directory, _zfs, _kept, _self);
+        _waits = new ReplicationStepWaiter(_options);
     }
 
     public string Driver => _files.Kind.Driver;
 
     /// <summary>How long one start may take.</summary>
-    protected virtual TimeSpan StartTimeout => _options.StartPatience;
+    protected virtual TimeSpan StartTimeout => _options.StartTimeout;
 
     /// <summary>See <see cref="DelegatedStart.SparesOtherStarts"/>.</summary>
     protected virtual bool StartsGuestsUnasked => false;
@@ -127,12 +128,12 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         var id = order.Definition;
         if (!id.All(char.IsAsciiDigit)) return new StartRefusal($"'{id}' is not a VM ID");
         if (_starter.WhyOther(id, _files.Find(id)) is { } other) return other;
-        using var permit = _permits.Lay(Hook, id, order.Epoch);
+        using var permit = _permits.Issue(Hook, id, order.Epoch);
         // Revoke the permit on cancellation, so that the hook refuses a hung start if that ever continues.
         using var revoked = cancelStart.Register(permit.Dispose);
         CancelReboot(id);
         AwaitCleanupAsync(id, CancellationToken.None).GetAwaiter().GetResult();
-        var request = new StartRequest(id, order.ClearHosts, words => Run(order, ["start", id, .. words]), cancelStart);
+        var request = new ProxmoxStartRequest(id, order.ClearHosts, words => Run(order, ["start", id, .. words]), cancelStart);
         var why = _starter.Start(request with { RestoresMemory = order.RestoresMemory });
         if (why is null) _here[id] = Stopwatch.GetTimestamp();
         return why;
@@ -141,7 +142,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     protected virtual string? Run(StartOrder order, string[] words)
     {
         var epoch = order.Epoch.Number.ToString(CultureInfo.InvariantCulture);
-        string[] environment = [$"{ProcessClaimer.EpochVariable}={epoch}", $"{ProcessClaimer.VmVariable}={order.Vm}"];
+        string[] environment = [$"{ProxmoxProcessIdentifier.EpochVariable}={epoch}", $"{ProxmoxProcessIdentifier.VmVariable}={order.Vm}"];
         _stops.Clear(order.Definition);
         var why = Wait(_programs.RunAsync(Program, $"{order.Definition}.start", words, environment));
         if (why is not null && IsRunning(order.Definition)) _memory.Outdate(order.Definition);
@@ -159,7 +160,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     {
         _here.TryRemove(id, out _);
         _relocator.Forget(id);
-        if (await _starts.WhyOpenAsync(vm, _options.Patience) is { } open) return open;
+        if (await _starts.WhyOpenAsync(vm, _options.CallTimeout) is { } open) return open;
         var file = IsOthers(id) ? null : await TryReadAsync(id, cancel);
         // The guest is not ours to stop: a person has started it since it left the cluster, or another guest has its ID.
         if ((IsOthers(id) || _numbers.IsOther(id)) && await _processes.FindAsync(vm, cancel) is null)
@@ -198,7 +199,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     /// <summary>A problem with a guest's processes on this host, for the operator; null if there is none.</summary>
     protected virtual string? TroubleOf(string id) => null;
 
-    protected async Task<List<PveTask>> WorkAsync(CancellationToken cancel)
+    protected async Task<List<ProxmoxTaskProcess>> WorkAsync(CancellationToken cancel)
     {
         try
         {
@@ -210,7 +211,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         }
     }
 
-    protected async Task<PveTask?> WorkerAsync(string id, VmFile? file, CancellationToken cancel)
+    protected async Task<ProxmoxTaskProcess?> WorkerAsync(string id, VmFile? file, CancellationToken cancel)
     {
         // Where the configuration cannot be read, any backup job may hold its lock.
         var held = file is null ? "backup" : file.Lock;
@@ -228,7 +229,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         {
             CancelReboot(id);
             if (await WorkerAsync(id, file, cancel) is not { } work) return null;
-            if (Stopwatch.GetElapsedTime(began) > _options.Patience) return $"a task of Proxmox may still start it: {work}";
+            if (Stopwatch.GetElapsedTime(began) > _options.CallTimeout) return $"a task of Proxmox may still start it: {work}";
         }
     }
 
@@ -244,10 +245,10 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     private bool IsOthers(string id) => IsRunning(id) && PidOf(id) is { } pid && _numbers.VmOf(id, pid) is null;
 
     /// <summary>Reads a configuration on a separate thread, because the cluster file system may hang.</summary>
-    protected Task<VmFile?> ReadAsync(string id) => _readers.GetOrAdd(id, _ => new SingleFlightWorker<VmFile?>(() => Read(id))).Ask();
+    protected Task<VmFile?> ReadAsync(string id) => _readers.GetOrAdd(id, _ => new SingleFlightWorker<VmFile?>(() => Read(id))).RunAsync();
 
     /// <summary>Reads a configuration, or returns null: a stop must also finish without the cluster file system.</summary>
-    protected Task<VmFile?> TryReadAsync(string id, CancellationToken cancel) => TryReadAsync(id, _options.Patience / 4, cancel);
+    protected Task<VmFile?> TryReadAsync(string id, CancellationToken cancel) => TryReadAsync(id, _options.CallTimeout / 4, cancel);
 
     protected async Task<VmFile?> TryReadAsync(string id, TimeSpan timeout, CancellationToken cancel)
     {
@@ -261,7 +262,8 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         }
     }
 
-    public Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) => _descriptions.AskAsync(_options.Patience, cancel);
+    public Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) =>
+        _descriptions.AskAsync(_options.CallTimeout, cancel);
 
     public string Lacks(VmName vm, string definition)
     {
@@ -269,7 +271,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         {
             // A configuration that is missing is missing everywhere, and the VM's description says so.
             if (_files.Find(definition) is not { } file) return "";
-            if (!_files.KnowsUs) return $"a Proxmox node named {_self}";
+            if (!_files.HasOwnNode) return $"a Proxmox node named {_self}";
             return string.Join(", ", _prerequisites.Missing(definition, file).Append(_quorum.Lack()).OfType<string>());
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -313,14 +315,14 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     }
 
     /// <summary>The variable tells the hook and the next agent that this call is ours.</summary>
-    protected Task<ProgramEnd> CallAsync(string command, string id, params string[] words) =>
-        _programs.RunAsync(Program, $"{id}.{command}", [command, id, .. words], [$"{ProcessClaimer.VmVariable}={id}"]);
+    protected Task<ProxmoxProgramResult> CallAsync(string command, string id, params string[] words) =>
+        _programs.RunAsync(Program, $"{id}.{command}", [command, id, .. words], [$"{ProxmoxProcessIdentifier.VmVariable}={id}"]);
 
-    private string? Bounded(Func<Task<ProgramEnd>> call)
+    private string? Bounded(Func<Task<ProxmoxProgramResult>> call)
     {
         try
         {
-            return Wait(call().WaitAsync(_options.Patience));
+            return Wait(call().WaitAsync(_options.CallTimeout));
         }
         catch (Exception e) when (e is IOException or Win32Exception or TimeoutException)
         {
@@ -328,7 +330,8 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         }
     }
 
-    private static string? Wait(Task<ProgramEnd> call) => call.GetAwaiter().GetResult() is { Done: false } end ? end.Said : null;
+    private static string? Wait(Task<ProxmoxProgramResult> call) =>
+        call.GetAwaiter().GetResult() is { Succeeded: false } end ? end.LastOutput : null;
 
     /// <summary>Stops the background work. Proxmox's running programs continue.</summary>
     public virtual ValueTask DisposeAsync()

@@ -18,13 +18,13 @@ public sealed record ProxmoxOptions
     /// The timeout of a start with all its steps. After it the start has failed, but no other begins until it has ended. Proxmox itself
     /// allows a guest one second for each GiB of memory.
     /// </summary>
-    public TimeSpan StartPatience { get; init; } = TimeSpan.FromMinutes(3);
+    public TimeSpan StartTimeout { get; init; } = TimeSpan.FromMinutes(3);
 
     /// <summary>The timeout of writes to <see cref="Directory"/>, which block for about eight seconds after a node's death.</summary>
-    public TimeSpan WritePatience { get; init; } = TimeSpan.FromSeconds(60);
+    public TimeSpan WriteTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>The timeout of any other call. Proxmox itself waits ten seconds if another task is working on the VM.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(20);
+    public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>Within this time the firewall has loaded the rules of a VM that came to its node: it looks every 10 s.</summary>
     internal TimeSpan FirewallCycle { get; init; } = TimeSpan.FromSeconds(11);
@@ -57,5 +57,6 @@ public sealed record ProxmoxOptions
     internal string Systemctl { get; init; } = "systemctl";
 
     /// <summary>The program for a kind of guest. All are in one folder.</summary>
-    internal string ProgramOf(ProxmoxKind kind) => kind == ProxmoxKind.Vm ? Qm : Path.Combine(Path.GetDirectoryName(Qm)!, kind.Program);
+    internal string ProgramOf(ProxmoxGuestKind kind) =>
+        kind == ProxmoxGuestKind.Vm ? Qm : Path.Combine(Path.GetDirectoryName(Qm)!, kind.Program);
 }

@@ -39,7 +39,7 @@ internal sealed partial class ProxmoxVmBackend : IMigrationBackend
         for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(ProgressEvery))
         {
             if (await WorkerAsync(id, await ReadAsync(id), default) is not { } work) break;
-            if (Stopwatch.GetElapsedTime(began) > _options.Patience) throw new IOException($"Proxmox is busy with it: {work}");
+            if (Stopwatch.GetElapsedTime(began) > _options.CallTimeout) throw new IOException($"Proxmox is busy with it: {work}");
         }
 
         var file = await ReadAsync(id) ?? throw new IOException($"Proxmox has no configuration of VM {id}");
@@ -75,9 +75,9 @@ internal sealed partial class ProxmoxVmBackend : IMigrationBackend
 
         var end = await call;
         // After the commit, Proxmox reports what else went wrong, but the guest is on the target.
-        if (end.Done || (await TryReadAsync(id, CancellationToken.None))?.Node == order.Peer) return MigrationAnswer.Done;
+        if (end.Succeeded || (await TryReadAsync(id, CancellationToken.None))?.Node == order.Peer) return MigrationAnswer.Done;
         var log = MigrationLogOf(id);
-        var why = log.Error ?? end.Said;
+        var why = log.Error ?? end.LastOutput;
         var isRefused = log.HasLastingObstacle && !log.HasBegunCopy && !abort.IsCancellationRequested;
         return new(isRefused ? MigrationOutcome.Impossible : MigrationOutcome.Failed, $"qm migrate: {why}");
     }
@@ -94,8 +94,9 @@ internal sealed partial class ProxmoxVmBackend : IMigrationBackend
     public async Task ResumeAsync(WatchedVm vm)
     {
         var id = IdOf(vm);
-        if (await _guests.StatusAsync(id) != "running" && await CallAsync("resume", id, "--skiplock", "--nocheck") is { Done: false } end)
-            throw new IOException($"qm resume: {end.Said}");
+        if (await _guests.StatusAsync(id) != "running"
+            && await CallAsync("resume", id, "--skiplock", "--nocheck") is { Succeeded: false } end)
+            throw new IOException($"qm resume: {end.LastOutput}");
         // The source is lost, so writes stall for seconds. The guest does not need this one.
         _ = UnlockAsync(id);
     }
@@ -108,7 +109,7 @@ internal sealed partial class ProxmoxVmBackend : IMigrationBackend
         for (var began = Stopwatch.GetTimestamp(); await IsMigratingAsync(id); await Task.Delay(ProgressEvery))
         {
             if (!isInterrupted) isInterrupted = await InterruptAsync(id);
-            if (Stopwatch.GetElapsedTime(began) > _options.Patience) throw new IOException("Proxmox's migration task does not end");
+            if (Stopwatch.GetElapsedTime(began) > _options.CallTimeout) throw new IOException("Proxmox's migration task does not end");
         }
 
         // Finish the cleanup that a killed task has left undone. If the configuration is still here, the target was never resumed.
@@ -131,7 +132,7 @@ internal sealed partial class ProxmoxVmBackend : IMigrationBackend
     private async Task<bool> InterruptAsync(string id)
     {
         var task = (await WorkAsync(default)).Find(w => w.Upid is { Type: "qmigrate" } upid && upid.Vm == id && upid.Pid == w.Pid);
-        return task is not null && Native.Kill(task.Pid, Terminate) == 0;
+        return task is not null && LinuxNative.Kill(task.Pid, Terminate) == 0;
     }
 
     /// <summary>Removes the lock of a migration whose task is gone.</summary>
@@ -143,8 +144,8 @@ internal sealed partial class ProxmoxVmBackend : IMigrationBackend
             try
             {
                 if (await ReadAsync(id) is not { IsMigrating: true } file || file.Node != _self || await IsMigratingAsync(id)) return;
-                if (await CallAsync("unlock", id) is not { Done: false } end) return;
-                why = end.Said;
+                if (await CallAsync("unlock", id) is not { Succeeded: false } end) return;
+                why = end.LastOutput;
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or System.ComponentModel.Win32Exception)
             {

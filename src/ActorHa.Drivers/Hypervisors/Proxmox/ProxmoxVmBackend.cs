@@ -22,17 +22,17 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     /// <summary>The hibernation that was seen last. The hook is not called for one.</summary>
     private readonly ConcurrentDictionary<string, HypervisorTask> _hibernations = new();
 
-    private readonly ProcessClaimer _claims;
-    private GuestStates _guests = null!;
+    private readonly ProxmoxProcessIdentifier _claims;
+    private PausedGuestMonitor _guests = null!;
 
     internal ProxmoxVmBackend(HypervisorOptions options)
-        : base(options, ProxmoxKind.Vm) => _claims = new ProcessClaimer(_numbers);
+        : base(options, ProxmoxGuestKind.Vm) => _claims = new ProxmoxProcessIdentifier(_numbers);
 
     /// <inheritdoc/>
     public override void Begin(IVmProcessMonitor processes)
     {
         base.Begin(processes);
-        _guests = new GuestStates(_options.RuntimeDirectory, processes);
+        _guests = new PausedGuestMonitor(_options.RuntimeDirectory, processes);
     }
 
     /// <inheritdoc/>
@@ -66,14 +66,14 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
             {
                 var end = await ShutDownAsync(id).WaitAsync(cancel);
                 // A paused guest cannot shut down, and would be killed after its grace period.
-                if (end.Said.Contains("VM is paused", StringComparison.Ordinal))
+                if (end.LastOutput.Contains("VM is paused", StringComparison.Ordinal))
                 {
                     // A backup's process for a stopped VM has no guest yet, and must not boot one.
                     if (await _guests.StatusAsync(id) == "prelaunch") return false;
                     await CallAsync("resume", id, "--skiplock").WaitAsync(cancel);
                     end = await ShutDownAsync(id).WaitAsync(cancel);
                 }
-                if (end.Done) return true;
+                if (end.Succeeded) return true;
             }
             catch (Exception e) when (e is IOException or Win32Exception)
             {
@@ -130,9 +130,9 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
         return file is not null && int.TryParse(file, CultureInfo.InvariantCulture, out var pid) ? pid : null;
     }
 
-    protected override bool IsRunning(string id) => PidOf(id) is { } pid && ProcessClaimer.IsVm(pid, id);
+    protected override bool IsRunning(string id) => PidOf(id) is { } pid && ProxmoxProcessIdentifier.IsVm(pid, id);
 
-    protected override bool RunsByOurStart(string id) => IsRunning(id) && PidOf(id) is { } pid && ProcessClaimer.IsOurs(pid);
+    protected override bool RunsByOurStart(string id) => IsRunning(id) && PidOf(id) is { } pid && ProxmoxProcessIdentifier.IsOurs(pid);
 
     /// <summary>
     /// <c>qm reboot</c> leaves a request for <c>qm cleanup</c>, which then starts the VM, and may not have begun yet. Our own process has
@@ -160,7 +160,8 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     protected override Task<string?> WhyLeftAsync(string id, VmFile? file, CancellationToken cancel) =>
         Task.FromResult(HelpersOf(id) is [_, ..] helpers ? $"its helpers are still there: pid {string.Join(", ", helpers)}" : null);
 
-    protected override async Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work, TimeSpan readTimeout)
+    protected override async Task<VmActivity> CompleteAsync(
+        string id, VmActivity activity, List<ProxmoxTaskProcess> work, TimeSpan readTimeout)
     {
         if (NoteHibernation(id, work) is null && IsRunning(id)) _hibernations.TryRemove(id, out _);
         if (activity.EndedBy is not null || (IsRunning(id) && !_hibernations.ContainsKey(id))) return activity;
@@ -176,12 +177,12 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
         }
     }
 
-    private HypervisorTask? NoteHibernation(string id, List<PveTask> work) =>
+    private HypervisorTask? NoteHibernation(string id, List<ProxmoxTaskProcess> work) =>
         OperationsOf(id, work.FindAll(w => w.IsAbout(id, null))).Find(task => task.Kind == OperationKind.Hibernate) is { } hibernation
             ? _hibernations[id] = hibernation
             : null;
 
-    private HypervisorTask? HibernatedBy(string id, List<PveTask> work, VmFile? file)
+    private HypervisorTask? HibernatedBy(string id, List<ProxmoxTaskProcess> work, VmFile? file)
     {
         if (file is not { HasSavedMemory: true } || file.Node != _self) return null;
         var hasQuit = file.Lock == "suspending" && work.Exists(w => w.CallOn(id) is ["cleanup", _, "1", "0"]);
@@ -194,7 +195,7 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     /// Runs <c>qm shutdown</c> with a timeout above any grace period. Locks are skipped: the cluster has waited for their holder, or was
     /// told not to.
     /// </summary>
-    private Task<ProgramEnd> ShutDownAsync(string id) => CallAsync("shutdown", id, "--skiplock", "--timeout", "7200");
+    private Task<ProxmoxProgramResult> ShutDownAsync(string id) => CallAsync("shutdown", id, "--skiplock", "--timeout", "7200");
 
     /// <summary>Processes of its control group: the TPM's, and those of shared folders.</summary>
     private string[] HelpersOf(string id)

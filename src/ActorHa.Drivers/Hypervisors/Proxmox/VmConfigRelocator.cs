@@ -19,8 +19,8 @@ internal sealed class VmConfigRelocator : IDisposable
     /// </summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1);
 
-    private readonly ClusterFiles _files;
-    private readonly PveQuorum _quorum;
+    private readonly ProxmoxClusterFiles _files;
+    private readonly ProxmoxQuorumControl _quorum;
     private readonly MemberName _self;
     private readonly TimeSpan _timeout;
     private readonly Action<string> _log;
@@ -36,7 +36,8 @@ internal sealed class VmConfigRelocator : IDisposable
     /// <param name="self">This host.</param>
     /// <param name="timeout">How long a move that fails is retried.</param>
     /// <param name="log">Logs each move.</param>
-    internal VmConfigRelocator(ClusterFiles files, PveQuorum quorum, MemberName self, TimeSpan timeout, Action<string> log)
+    internal VmConfigRelocator(
+        ProxmoxClusterFiles files, ProxmoxQuorumControl quorum, MemberName self, TimeSpan timeout, Action<string> log)
     {
         (_files, _quorum, _self, _timeout, _log) = (files, quorum, self, timeout, log);
         _work = new SingleFlightWorker<bool>(BringAll);
@@ -49,15 +50,15 @@ internal sealed class VmConfigRelocator : IDisposable
     internal bool IsMoving(string id) => _moving == id;
 
     /// <summary>Whether it is still to be fetched from that node, which was proven off while the VM ran here.</summary>
-    internal bool IsAsked(string id, MemberName from) => _wanted.GetValueOrDefault(id)?.From == from;
+    internal bool IsMoveRequested(string id, MemberName from) => _wanted.GetValueOrDefault(id)?.From == from;
 
     /// <summary>Requests a background move for a VM that runs here, and returns at once. Each further request retries the move.</summary>
     /// <param name="id">The VM's number.</param>
     /// <param name="from">A node that is proven off. The file is taken from no other.</param>
-    internal void Ask(string id, MemberName from)
+    internal void RequestMove(string id, MemberName from)
     {
-        if (!IsAsked(id, from)) _wanted[id] = new Request(from, null);
-        _ = _work.Ask();
+        if (!IsMoveRequested(id, from)) _wanted[id] = new Request(from, null);
+        _ = _work.RunAsync();
     }
 
     /// <summary>The VM does not run here any more: its configuration stays where it is.</summary>
@@ -83,11 +84,11 @@ internal sealed class VmConfigRelocator : IDisposable
     /// <param name="whyNot">Asked before each attempt: the file may have moved or been locked since the last one.</param>
     /// <param name="cancel">Ends the waiting.</param>
     /// <returns>Null when the configuration is on this node; otherwise the reason.</returns>
-    internal StartRefusal? Bring(string id, Func<VmFile, StartRefusal?> whyNot, CancellationToken cancel)
+    internal StartRefusal? MoveHere(string id, Func<VmFile, StartRefusal?> whyNot, CancellationToken cancel)
     {
         for (var began = Stopwatch.GetTimestamp(); !cancel.IsCancellationRequested; cancel.WaitHandle.WaitOne(Pause))
         {
-            if (!_files.KnowsUs) return new StartRefusal($"Proxmox has no node {_self}: member and node names must match");
+            if (!_files.HasOwnNode) return new StartRefusal($"Proxmox has no node {_self}: member and node names must match");
             if (_quorum.Ensure(cancel) is { } noQuorum) return noQuorum;
             if (_files.Find(id) is not { } file) return new StartRefusal($"Proxmox has no configuration of VM {id} any more");
             if (file.Node == _self) return null;
@@ -105,7 +106,7 @@ internal sealed class VmConfigRelocator : IDisposable
         _moving = id;
         try
         {
-            _files.Bring(id, from);
+            _files.MoveHere(id, from);
             _log($"the configuration of VM {id} was moved from {from} to {_self}");
             return null;
         }
@@ -132,7 +133,7 @@ internal sealed class VmConfigRelocator : IDisposable
             string? why;
             try
             {
-                why = Bring(id, file => WhyNotInBackground(id, file), _closing.Token)?.Why;
+                why = MoveHere(id, file => WhyNotInBackground(id, file), _closing.Token)?.Why;
             }
             catch (IOException e)
             {
@@ -146,7 +147,7 @@ internal sealed class VmConfigRelocator : IDisposable
 
     private StartRefusal? WhyNotInBackground(string id, VmFile file)
     {
-        if (!IsAsked(id, file.Node)) return StartRefusal.Cancelled;
+        if (!IsMoveRequested(id, file.Node)) return StartRefusal.Cancelled;
         return file.IsMigrating ? new StartRefusal($"Proxmox has locked VM {id} (migrate) on {file.Node}") : null;
     }
 

@@ -22,8 +22,8 @@ internal sealed class QemuBackend : IHypervisorBackend
     {
         _options = options;
         Migration = new QemuMigration(vm => PlanOf(vm, default).Directory, vm => _processes.Watched(vm), StartAsync);
-        _binary = Programs.OnPath(options.Binary);
-        if (options.UseScopes ?? Directory.Exists("/run/systemd/system")) _systemdRun = Programs.OnPath("systemd-run");
+        _binary = ProgramLocator.OnPath(options.Binary);
+        if (options.UseScopes ?? Directory.Exists("/run/systemd/system")) _systemdRun = ProgramLocator.OnPath("systemd-run");
     }
 
     /// <inheritdoc/>
@@ -52,7 +52,7 @@ internal sealed class QemuBackend : IHypervisorBackend
         if (_binary is null) return NotStarted(order, $"{_options.Binary} is not installed");
         var plan = PlanOf(order.Vm, order.Epoch);
         if (plan.QmpSocket.Length > 107) return NotStarted(order, $"{plan.QmpSocket} is too long for a socket's path (107)");
-        List<string> arguments = [.. CommandLine.Build(plan, order.Definition), .. extraArguments];
+        List<string> arguments = [.. QemuCommandLine.Build(plan, order.Definition), .. extraArguments];
         Prepare(plan);
         string program = _binary;
         if (_systemdRun is not null)
@@ -72,24 +72,25 @@ internal sealed class QemuBackend : IHypervisorBackend
         return ImageLocks.Judge(answer);
     }
 
-    private async Task<StartAnswer> AwaitQmpAsync(StartOrder order, WatchedVm vm, StartPlan plan, long began, CancellationToken cancelStart)
+    private async Task<StartAnswer> AwaitQmpAsync(
+        StartOrder order, WatchedVm vm, QemuStartPlan plan, long began, CancellationToken cancelStart)
     {
         var executed = Stopwatch.GetElapsedTime(began);
-        var timeout = Task.Delay(_options.StartPatience, cancelStart);
-        await Task.WhenAny(vm.Greeted, vm.Ended, timeout);
-        var hasAnswered = vm.Greeted.IsCompletedSuccessfully && vm.Greeted.Result is not null;
+        var timeout = Task.Delay(_options.StartTimeout, cancelStart);
+        await Task.WhenAny(vm.QmpReady, vm.Ended, timeout);
+        var hasAnswered = vm.QmpReady.IsCompletedSuccessfully && vm.QmpReady.Result is not null;
         var started = hasAnswered && !vm.Ended.IsCompleted && !cancelStart.IsCancellationRequested;
-        vm.Answer(started);
+        vm.NoteStartResult(started);
         if (started)
             return new StartAnswer(order.Vm, order.Epoch, true, vm.Process.Pid,
                 $"executed after {executed.TotalMilliseconds:0.0} ms, "
                 + $"QMP answered after {Stopwatch.GetElapsedTime(began).TotalMilliseconds:0.0} ms");
 
-        if (vm.Greeted.IsCompleted) await Task.WhenAny(vm.Ended, timeout); // QMP has closed, so QEMU is exiting.
+        if (vm.QmpReady.IsCompleted) await Task.WhenAny(vm.Ended, timeout); // QMP has closed, so QEMU is exiting.
         if (vm.Ended.IsCompleted) return NotStarted(order, $"QEMU ended ({vm.Ended.Result ?? "?"}): {VmLog.LastLines(plan.Log)}");
         var why = cancelStart.IsCancellationRequested
             ? "the start was cancelled"
-            : $"no answer by QMP within {_options.StartPatience.TotalSeconds:0.#} s";
+            : $"no answer by QMP within {_options.StartTimeout.TotalSeconds:0.#} s";
         var hasExited = await _processes.KillAsync(vm);
         return NotStarted(order, hasExited ? $"{why}: killed" : $"{why}; pid {vm.Process.Pid} cannot be killed");
     }
@@ -97,7 +98,7 @@ internal sealed class QemuBackend : IHypervisorBackend
     /// <inheritdoc/>
     public async Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel)
     {
-        if (await vm.Greeted.WaitAsync(cancel) is not { } qmp) return false;
+        if (await vm.QmpReady.WaitAsync(cancel) is not { } qmp) return false;
         // Resume a paused guest, which could not shut down and would be killed. A guest that was migrated away stays paused.
         if (!vm.IsKnownToRun && await QemuMigration.StatusAsync(qmp, cancel) == "paused")
             await qmp.AskAsync("cont", cancel);
@@ -108,7 +109,7 @@ internal sealed class QemuBackend : IHypervisorBackend
     /// <inheritdoc/>
     public async Task<bool> ResumeAfterIoErrorAsync(WatchedVm vm, CancellationToken cancel)
     {
-        if (await vm.Greeted.WaitAsync(cancel) is not { } qmp || await QemuMigration.StatusAsync(qmp, cancel) != "io-error") return false;
+        if (await vm.QmpReady.WaitAsync(cancel) is not { } qmp || await QemuMigration.StatusAsync(qmp, cancel) != "io-error") return false;
         return await qmp.AskAsync("cont", cancel) is not null;
     }
 
@@ -117,9 +118,9 @@ internal sealed class QemuBackend : IHypervisorBackend
     {
         try
         {
-            var (needs, plan) = (new HostNeeds { IsProvidedAtStart = _processes.IsProvidedAtStart }, PlanOf(vm, default));
+            var (needs, plan) = (new HostPrerequisiteCheck { IsProvidedAtStart = _processes.IsProvidedAtStart }, PlanOf(vm, default));
             if (_binary is null || !File.Exists(_binary)) needs.Lack($"the program {_options.Binary}");
-            new QemuNeeds(needs, plan.Directory).Check(CommandLine.Build(plan, definition));
+            new QemuPrerequisites(needs, plan.Directory).Check(QemuCommandLine.Build(plan, definition));
             return needs.ToString();
         }
         catch (FormatException e)
@@ -131,18 +132,19 @@ internal sealed class QemuBackend : IHypervisorBackend
     /// <inheritdoc/>
     public VmStorageParts StorageOf(VmName vm, string definition)
     {
-        var arguments = CommandLine.Build(PlanOf(vm, default), definition);
+        var arguments = QemuCommandLine.Build(PlanOf(vm, default), definition);
         var parts = VmStorageParts.Of(VmDisks.Of(vm, Driver, definition), () => RbdImage.InArguments(arguments));
-        return parts with { Folders = [.. QemuNeeds.Folders(arguments)] };
+        return parts with { Folders = [.. QemuPrerequisites.Folders(arguments)] };
     }
 
     /// <inheritdoc/>
-    public void KeepHouse(VmProcess process) => VmLog.Shorten(PlanOf(process.Vm, default).Log, _options.LogLimit);
+    public void OnScanned(VmProcess process) => VmLog.Shorten(PlanOf(process.Vm, default).Log, _options.LogLimit);
 
-    private StartPlan PlanOf(VmName vm, Epoch epoch) => new(vm, epoch, _options.Host, Path.Combine(_options.RuntimeDirectory, vm.Value));
+    private QemuStartPlan PlanOf(VmName vm, Epoch epoch) =>
+        new(vm, epoch, _options.Host, Path.Combine(_options.RuntimeDirectory, vm.Value));
 
     /// <summary>Removes the files of the VM's previous run, and begins a new log. The VM has no process at this point.</summary>
-    private static void Prepare(StartPlan plan)
+    private static void Prepare(QemuStartPlan plan)
     {
         Directory.CreateDirectory(plan.Directory);
         File.Delete(plan.QmpSocket);

@@ -31,12 +31,12 @@ internal sealed class QemuMigration(
     public bool WaitsAtSwitchover => true;
 
     /// <summary>QEMU's word for what the guest is doing; null if it does not answer.</summary>
-    internal static async Task<string?> StatusAsync(Qmp qmp, CancellationToken cancel) =>
+    internal static async Task<string?> StatusAsync(QmpConnection qmp, CancellationToken cancel) =>
         Text(await qmp.AskAsync("query-status", cancel), "status");
 
     /// <summary>See <see cref="IGuestOperations.IsInertAsync"/>.</summary>
     internal static async Task<bool> IsInertAsync(WatchedVm vm) =>
-        !vm.IsKnownToRun && await vm.Greeted is { } qmp
+        !vm.IsKnownToRun && await vm.QmpReady is { } qmp
             && await StatusAsync(qmp, default) is "inmigrate" or "postmigrate" or "finish-migrate";
 
     /// <inheritdoc/>
@@ -130,9 +130,10 @@ internal sealed class QemuMigration(
         await qmp.ExecuteAsync("migrate-set-capabilities", Capabilities(false, "pause-before-switchover"));
     }
 
-    private static async Task<Qmp> QmpOfAsync(WatchedVm vm) => await vm.Greeted ?? throw new IOException("its QMP monitor does not answer");
+    private static async Task<QmpConnection> QmpOfAsync(WatchedVm vm) =>
+        await vm.QmpReady ?? throw new IOException("its QMP monitor does not answer");
 
-    private static Task<JsonElement> EnableAsync(Qmp qmp, params string[] names) =>
+    private static Task<JsonElement> EnableAsync(QmpConnection qmp, params string[] names) =>
         qmp.ExecuteAsync("migrate-set-capabilities", Capabilities(true, names));
 
     private static object Capabilities(bool state, params string[] names) =>
@@ -141,7 +142,7 @@ internal sealed class QemuMigration(
     /// <summary>
     /// The answer to <c>query-migrate</c> once its status is none of these. The guest may be paused, so each event counts.
     /// </summary>
-    private static async Task<JsonElement> WhileAsync(WatchedVm vm, Qmp qmp, Action<int> progress, params string[] statuses)
+    private static async Task<JsonElement> WhileAsync(WatchedVm vm, QmpConnection qmp, Action<int> progress, params string[] statuses)
     {
         while (true)
         {
@@ -151,7 +152,7 @@ internal sealed class QemuMigration(
                 if (name == "MIGRATION") changed.TrySetResult();
             }
 
-            vm.Heard += Hear;
+            vm.QmpEventReceived += Hear;
             try
             {
                 var state = await qmp.ExecuteAsync("query-migrate");
@@ -162,7 +163,7 @@ internal sealed class QemuMigration(
             }
             finally
             {
-                vm.Heard -= Hear;
+                vm.QmpEventReceived -= Hear;
             }
         }
     }

@@ -24,7 +24,7 @@ public sealed record QemuOptions
     public bool? UseScopes { get; init; }
 
     /// <summary>How long a new process may take for its first QMP answer. After that it is killed, and the start has failed.</summary>
-    public TimeSpan StartPatience { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The size in bytes above which a VM's log (QEMU's own output) is emptied.</summary>
     public long LogLimit { get; init; } = 1 << 20;

@@ -29,7 +29,7 @@ internal static class VmLog
         if (File.Exists(log)) File.Move(log, log + ".1", overwrite: true);
         if (IsWritable(log)) return;
         File.Delete(log);
-        var memory = Native.MemoryFile("qemu.log", Native.MemoryCloseOnExec);
+        var memory = LinuxNative.MemoryFile("qemu.log", LinuxNative.MemoryCloseOnExec);
         if (memory.IsInvalid) return;
         InMemory[log] = memory;
         // A symbolic link needs no free blocks.

@@ -15,7 +15,7 @@ internal sealed class EtcdChannel : IDisposable
     private readonly GrpcChannel _channel;
     private readonly CallInvoker _calls;
     /// <summary>The size limit of a response in bytes, so that a wrong length cannot exhaust the agent's memory.</summary>
-    private const int MaxMessage = (EtcdTxns.FirstPage + 1) * Core.JournalCodec.MostBytes;
+    private const int MaxMessage = (EtcdTransactions.FirstPage + 1) * Core.JournalCodec.MaxBytes;
 
     private Socket? _socket;
 
@@ -36,7 +36,7 @@ internal sealed class EtcdChannel : IDisposable
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
             // No HTTP/2 pings: etcd hangs up on a client that pings an idle connection (grpc-keepalive-min-time 5 s, and
-            // never without a stream). EtcdMembers asks for the members instead, which a frozen process cannot answer.
+            // never without a stream). EtcdConnections asks for the members instead, which a frozen process cannot answer.
         };
         _channel = GrpcChannel.ForAddress(endpoint.Address, new GrpcChannelOptions
         {

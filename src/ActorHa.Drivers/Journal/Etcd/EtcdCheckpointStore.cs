@@ -14,13 +14,13 @@ namespace ActorHa.Drivers.Journal.Etcd;
 /// <remarks>Every write is small, so that an entry of a failover never waits long behind one.</remarks>
 /// <param name="members">Connections to etcd.</param>
 /// <param name="cluster">The cluster's name.</param>
-public sealed class EtcdCheckpointStore(EtcdMembers members, string cluster) : ICheckpointStore
+public sealed class EtcdCheckpointStore(EtcdConnections members, string cluster) : ICheckpointStore
 {
     private const int PartBytes = 64 << 10;
     private const int MaxStateBytes = 16 << 20;
     private const int DeletedAtOnce = 500;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
-    private readonly EtcdTxns _journal = new(cluster);
+    private readonly EtcdTransactions _journal = new(cluster);
 
     /// <inheritdoc/>
     public async Task StoreAsync(JournalHead head, ReadOnlyMemory<byte> state, long keepFrom, CancellationToken cancel)
@@ -50,7 +50,7 @@ public sealed class EtcdCheckpointStore(EtcdMembers members, string cluster) : I
     public async Task<CheckpointRead> ReadAsync(long first, CancellationToken cancel)
     {
         if (await FirstAsync(HeadKey(first), HeadKey(long.MaxValue), cancel) is not { } found) return new(null, default);
-        var index = EtcdTxns.Entry(found).Index;
+        var index = EtcdTransactions.Entry(found).Index;
         using var compressed = new MemoryStream();
         for (var number = 0; compressed.Length <= MaxStateBytes; number++)
         {
@@ -80,7 +80,7 @@ public sealed class EtcdCheckpointStore(EtcdMembers members, string cluster) : I
         if (keepFrom == 0) return;
         var beginning = _journal.EntryKey(0);
         var oldest = await FirstAsync(beginning, _journal.EntryKey(keepFrom), cancel);
-        for (var end = oldest is null ? keepFrom : EtcdTxns.Entry(oldest).Index; end < keepFrom;)
+        for (var end = oldest is null ? keepFrom : EtcdTransactions.Entry(oldest).Index; end < keepFrom;)
         {
             var start = end;
             end = Math.Min(end + DeletedAtOnce, keepFrom);

@@ -70,7 +70,7 @@ internal sealed class EtcdDialer
             if (other is X509Certificate2 theirs) Shown(theirs);
             return errors == SslPolicyErrors.None;
         },
-        CertificateChainPolicy = AuthorityFile.Trust(ours.Authorities),
+        CertificateChainPolicy = CaCertificateFile.Trust(ours.Authorities),
     };
 
     private Certificates Newest(EtcdTls files)
@@ -92,7 +92,7 @@ internal sealed class EtcdDialer
         var content = own + Convert.ToBase64String(authority);
         if (_last is { } last && last.Content == content) return last;
         var key = File.ReadAllText(files.KeyFile);
-        return new(content, X509Certificate2.CreateFromPem(own, key), AuthorityFile.Read(authority));
+        return new(content, X509Certificate2.CreateFromPem(own, key), CaCertificateFile.Read(authority));
     }
 
     /// <summary>The loaded certificates. They are never disposed of, because open connections may still use them.</summary>

@@ -12,7 +12,7 @@ namespace ActorHa.Drivers.Journal.Etcd;
 /// either, because with a disk that syncs in 0.3 s every answer exceeds the attempt limit. All attempts carry identical bytes, so for a
 /// compare-and-append it does not matter which one takes effect.
 /// </remarks>
-internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> request)
+internal sealed class EtcdHedgedCall<T>(EtcdConnections members, EtcdRequest<T> request)
     where T : class
 {
     private static readonly TimeSpan MinRoundTime = TimeSpan.FromMilliseconds(50);
@@ -63,7 +63,7 @@ internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> requ
     {
         var count = members.Channels.Length;
         var member = members.First;
-        var attemptTimeout = members.Options.AttemptLife;
+        var attemptTimeout = members.Options.AttemptTimeout;
         while (true)
         {
             var roundBegan = Stopwatch.GetTimestamp();

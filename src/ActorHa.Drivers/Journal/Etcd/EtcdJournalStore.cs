@@ -7,33 +7,33 @@ namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
 /// The journal in etcd. Under <c>/actorha/&lt;cluster&gt;/</c>: <c>head</c>, <c>journal/&lt;index, 20 digits&gt;</c>,
-/// <c>pulse/&lt;member&gt;</c>. Holds no connection itself: <see cref="EtcdMembers"/> is shared, and disposed after it.
+/// <c>pulse/&lt;member&gt;</c>. Holds no connection itself: <see cref="EtcdConnections"/> is shared, and disposed after it.
 /// </summary>
 public sealed class EtcdJournalStore : IJournalStore
 {
     /// <summary>The limit of entries for one <see cref="ReadAsync"/>. If the last one is below the head, read again after it.</summary>
-    public const int MostEntries = 1024;
+    public const int MaxEntries = 1024;
 
     /// <summary>
     /// The size at which a read stops, and the target limit for one page. A slow network must deliver this much within the timeout.
     /// </summary>
     private const long MaxBytes = 2 * 1024 * 1024;
 
-    private readonly EtcdMembers _members;
-    private readonly EtcdTxns _txns;
+    private readonly EtcdConnections _members;
+    private readonly EtcdTransactions _txns;
 
     /// <param name="members">Connections to etcd.</param>
     /// <param name="cluster">Name of the cluster; part of every key.</param>
     /// <exception cref="ArgumentException">The name is empty or has a slash, so its keys could overlap another cluster's.</exception>
-    public EtcdJournalStore(EtcdMembers members, string cluster)
+    public EtcdJournalStore(EtcdConnections members, string cluster)
     {
         if (cluster.Length == 0 || cluster.Contains('/'))
             throw new ArgumentException($"not a name of a cluster: \"{cluster}\"", nameof(cluster));
         _members = members;
-        _txns = new EtcdTxns(cluster);
+        _txns = new EtcdTransactions(cluster);
     }
 
-    /// <inheritdoc cref="EtcdMembers.ClusterId"/>
+    /// <inheritdoc cref="EtcdConnections.ClusterId"/>
     public ulong? ClusterId => _members.ClusterId;
 
     /// <inheritdoc/>
@@ -46,12 +46,12 @@ public sealed class EtcdJournalStore : IJournalStore
         var call = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(transaction));
         var answer = await call.AskAsync(patience, cancel);
         if (answer is null) return new AppendUnknown(call.Why()) { Full = call.MetNoSpace };
-        return EtcdTxns.Outcome(answer, expected, next, entry);
+        return EtcdTransactions.Outcome(answer, expected, next, entry);
     }
 
     /// <inheritdoc/>
     /// <remarks>
-    /// Returns about <see cref="MostEntries"/> at most, and fewer if they are large or the timeout expires. All pages are read at the first
+    /// Returns about <see cref="MaxEntries"/> at most, and fewer if they are large or the timeout expires. All pages are read at the first
     /// page's revision. Gaps are not detected here. A damaged key or head also throws <see cref="JournalUnavailableException"/>.
     /// </remarks>
     public async Task<JournalTail> ReadAsync(long after, TimeSpan patience, CancellationToken cancel)
@@ -60,7 +60,7 @@ public sealed class EtcdJournalStore : IJournalStore
         var entries = new List<StoredEntry>();
         var revision = 0L;
         var bytes = 0L;
-        var pageSize = EtcdTxns.FirstPage;
+        var pageSize = EtcdTransactions.FirstPage;
         JournalHead? head = null;
         while (true)
         {
@@ -77,13 +77,13 @@ public sealed class EtcdJournalStore : IJournalStore
             if (revision == 0) revision = answer.Header.Revision;
             try
             {
-                head = EtcdTxns.Head(headRange);
-                foreach (var kv in page.Kvs) entries.Add(EtcdTxns.Entry(kv));
+                head = EtcdTransactions.Head(headRange);
+                foreach (var kv in page.Kvs) entries.Add(EtcdTransactions.Entry(kv));
                 bytes += page.CalculateSize();
                 var isLastPage = !page.More || page.Kvs.Count == 0;
-                var hasReachedLimit = entries.Count >= MostEntries || bytes >= MaxBytes;
+                var hasReachedLimit = entries.Count >= MaxEntries || bytes >= MaxBytes;
                 if (isLastPage || hasReachedLimit) return new JournalTail(head, entries);
-                pageSize = (int)Math.Clamp((MaxBytes - bytes) * page.Kvs.Count / page.CalculateSize(), 1, EtcdTxns.PageSize);
+                pageSize = (int)Math.Clamp((MaxBytes - bytes) * page.Kvs.Count / page.CalculateSize(), 1, EtcdTransactions.PageSize);
             }
             catch (FormatException fault)
             {
@@ -99,7 +99,7 @@ public sealed class EtcdJournalStore : IJournalStore
         if (await call.AskAsync(patience, cancel) is not { } answer)
             return new PulseOutcome(false, call.Why()) { Full = call.MetNoSpace };
         var answeredBy = _members.Channels[call.AnsweredBy].Name.Value;
-        return new PulseOutcome(true, answeredBy, EtcdTxns.PulseHead(answer)) { Pulses = _txns.Pulses(answer) };
+        return new PulseOutcome(true, answeredBy, EtcdTransactions.PulseHead(answer)) { Pulses = _txns.Pulses(answer) };
     }
 
     /// <inheritdoc/>
@@ -109,6 +109,6 @@ public sealed class EtcdJournalStore : IJournalStore
     /// </remarks>
     public Task WatchAsync(Action wake, CancellationToken cancel) => new EtcdWatch(_members, _txns.HeadKey, wake).RunAsync(cancel);
 
-    /// <summary>Nothing to free: see <see cref="EtcdMembers"/>.</summary>
+    /// <summary>Nothing to free: see <see cref="EtcdConnections"/>.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }

@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Journal.Etcd;
 /// Finds and moves etcd's leader. One member's answer is not enough to find it: a leader with a stalled disk keeps reporting itself as the
 /// leader of its old term.
 /// </summary>
-public sealed class EtcdLeadership(EtcdMembers members)
+public sealed class EtcdLeadership(EtcdConnections members)
 {
     private static readonly TimeSpan LookLimit = TimeSpan.FromSeconds(1);
 

@@ -64,7 +64,7 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
     /// <summary>
     /// Each member's metrics between its last two readings: some seconds for the local member, and a minute for the others.
     /// </summary>
-    public IReadOnlyDictionary<MemberName, StoreFigures> Lately => Known(_others.Append(_own), m => m.Lately);
+    public IReadOnlyDictionary<MemberName, StoreFigures> Recent => Known(_others.Append(_own), m => m.Recent);
 
     /// <inheritdoc/>
     public IReadOnlyDictionary<MemberName, CertificateTerm> Certificates => Known(_others.Append(_own), m => m.Certificate);
@@ -73,7 +73,7 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
     public IReadOnlyList<MemberName> LargeLost => [.. _paths.Where(p => p.LosesLarge).Select(p => p.Peer)];
 
     /// <summary>Whether large packets from here reach no majority. A leader on this member would then block all writes.</summary>
-    public bool IsCutForLarge => _paths.Count(p => !p.LosesLarge) + 1 <= (_paths.Length + 1) / 2;
+    public bool LosesLargePacketsToMajority => _paths.Count(p => !p.LosesLarge) + 1 <= (_paths.Length + 1) / 2;
 
     /// <summary>
     /// Collects one value from each member that has it. Each is read only once, because it may become null at any moment.

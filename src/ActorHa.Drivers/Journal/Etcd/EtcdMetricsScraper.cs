@@ -16,7 +16,7 @@ internal sealed class EtcdMetricsScraper : IDisposable
     private static readonly Uri Metrics = new("/metrics", UriKind.Relative);
 
     private readonly HttpClient _http;
-    private readonly Queue<(long At, EtcdReading Reading)> _readings = new();
+    private readonly Queue<(long At, EtcdMetricsSample Reading)> _readings = new();
     private readonly SemaphoreSlim _turn = new(1);
     private volatile StoreFigures? _now;
     private volatile StoreFigures? _lately;
@@ -46,7 +46,7 @@ internal sealed class EtcdMetricsScraper : IDisposable
     public StoreFigures? Now => _now;
 
     /// <summary>The averages between the last two readings.</summary>
-    public StoreFigures? Lately => _lately;
+    public StoreFigures? Recent => _lately;
 
     /// <summary>When the certificate that it shows is valid; null where none was seen yet.</summary>
     public CertificateTerm? Certificate => _certificate;
@@ -88,13 +88,13 @@ internal sealed class EtcdMetricsScraper : IDisposable
         _readings.Enqueue((Stopwatch.GetTimestamp(), reading));
     }
 
-    private async Task<EtcdReading?> TryAsync(CancellationToken cancel)
+    private async Task<EtcdMetricsSample?> TryAsync(CancellationToken cancel)
     {
         try
         {
             await using var body = await _http.GetStreamAsync(Metrics, cancel);
             using var text = new StreamReader(body);
-            return await EtcdReading.ParseAsync(text, cancel);
+            return await EtcdMetricsSample.ParseAsync(text, cancel);
         }
         catch (Exception e) when (e is HttpRequestException or SocketException or IOException or OperationCanceledException)
         {

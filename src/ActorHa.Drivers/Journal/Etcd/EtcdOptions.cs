@@ -28,7 +28,7 @@ public sealed record EtcdOptions
     /// How long an attempt stays open while further members are tried. A slow disk needs that: if a sync takes a second, a write behind
     /// another one takes two, and three with a leader election.
     /// </summary>
-    public TimeSpan AttemptLife { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// The timeout for TCP and TLS together. It exceeds the attempt limit, because connecting continues in the background.
@@ -42,7 +42,7 @@ public sealed record EtcdOptions
     public TimeSpan KeepWarmLimit { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>After a failure of the first (own) member it is not asked first again for this long.</summary>
-    public TimeSpan FirstRests { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan LocalMemberBackoff { get; init; } = TimeSpan.FromSeconds(5);
 }
 
 /// <summary>One etcd member. Its etcd name (<c>--name</c>) is the member's name.</summary>

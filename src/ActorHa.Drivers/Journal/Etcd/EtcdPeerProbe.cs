@@ -12,7 +12,7 @@ namespace ActorHa.Drivers.Journal.Etcd;
 /// for TCP's next retransmission long after the peer is back, which could get a healthy host fenced. A peer without an etcd member never
 /// answers.
 /// </remarks>
-public sealed class EtcdPeerProbe(EtcdMembers members) : IPeerProbe
+public sealed class EtcdPeerProbe(EtcdConnections members) : IPeerProbe
 {
     /// <summary>How long the warm connection is waited for before a new one is made.</summary>
     private static readonly TimeSpan WarmAlone = TimeSpan.FromMilliseconds(40);

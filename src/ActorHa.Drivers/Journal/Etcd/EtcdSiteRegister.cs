@@ -13,7 +13,7 @@ namespace ActorHa.Drivers.Journal.Etcd;
 /// </summary>
 /// <param name="members">Connections to etcd; shared, and disposed by its owner.</param>
 /// <param name="cluster">Name of the cluster.</param>
-public sealed class EtcdSiteRegister(EtcdMembers members, string cluster) : ISiteRegister
+public sealed class EtcdSiteRegister(EtcdConnections members, string cluster) : ISiteRegister
 {
     private readonly string _claims = $"/actorha/{cluster}/akka/in/";
     private readonly string _pulses = $"/actorha/{cluster}/pulse/";

@@ -3,7 +3,7 @@ using ActorHa.Drivers.Journal.Etcd.Wire;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>Counts etcd's voting members.</summary>
-public sealed class EtcdVoters(EtcdMembers members)
+public sealed class EtcdVoters(EtcdConnections members)
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(3);
 

@@ -7,7 +7,7 @@ namespace ActorHa.Drivers.Journal.Etcd;
 /// Watches one key, and moves to the next etcd member whenever the watch ends. That happens when the member loses its leader
 /// (<c>hasleader</c>), when the connection breaks, and when two progress requests get no answer.
 /// </summary>
-internal sealed class EtcdWatch(EtcdMembers members, ByteString key, Action wake)
+internal sealed class EtcdWatch(EtcdConnections members, ByteString key, Action wake)
 {
     private static readonly TimeSpan AskProgress = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(3.2);

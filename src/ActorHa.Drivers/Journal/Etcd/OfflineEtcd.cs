@@ -17,7 +17,7 @@ public sealed class OfflineEtcd : IAsyncDisposable
     private readonly DirectoryInfo _sockets = Directory.CreateTempSubdirectory("actorha-etcd-");
     private readonly Process _process;
     private readonly Task<string> _log;
-    private readonly EtcdMembers _members;
+    private readonly EtcdConnections _members;
 
     private OfflineEtcd(string program, string cluster, IEnumerable<string> arguments)
     {

@@ -23,9 +23,9 @@ internal sealed class CephStorage(StorageSystem system) : IStorageKind
     /// <summary>The removal of a lock may have to wait until the dead host's OSDs are marked down, which takes over 20 s.</summary>
     private static readonly TimeSpan EvictionTimeout = TimeSpan.FromSeconds(35);
 
-    private readonly LocalOsds _osds = new(system);
+    private readonly LocalCephOsds _osds = new(system);
 
-    private readonly AnswerCache<List<StorageClient>> _clients = new(system.Time, TimeSpan.FromMinutes(10), TimeSpan.FromSeconds(25));
+    private readonly ExpiringCache<List<StorageClient>> _clients = new(system.Time, TimeSpan.FromMinutes(10), TimeSpan.FromSeconds(25));
 
     public DiskFacts CheckLocks(VmStorageParts vm, DiskFacts facts, Policies policies)
     {
@@ -43,7 +43,8 @@ internal sealed class CephStorage(StorageSystem system) : IStorageKind
                 var delay = new StorageDelay(
                     WatchTimeout,
                     $"Ceph keeps a dead host's lock for {Spans.Of(WatchTimeout)}",
-                    e is IOException && Programs.OnPath("rbd") is null ? "install ceph-common" : $"make \"rbd status {image.Spec}\" work");
+                    e is IOException
+                        && ProgramLocator.OnPath("rbd") is null ? "install ceph-common" : $"make \"rbd status {image.Spec}\" work");
                 facts = facts.WithDelay(delay);
             }
         }

@@ -4,7 +4,7 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Storage.Drbd;
 
 /// <summary>
-/// DRBD devices that VMs have as disks. Which copy may be written is decided by the cluster; see <see cref="Replicas"/>. A resource with
+/// DRBD devices that VMs have as disks. Which copy may be written is decided by the cluster; see <see cref="DrbdCopies"/>. A resource with
 /// DRBD 9's own quorum is promoted by DRBD, and only checked here.
 /// </summary>
 internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
@@ -12,7 +12,7 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
     /// <summary>A promotion waits for a dead peer's last ping, and then for the <c>fence-peer</c> handler.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly AnswerCache<Settings> _settings = new(system.Time, TimeSpan.FromSeconds(30), TimeSpan.Zero);
+    private readonly ExpiringCache<Settings> _settings = new(system.Time, TimeSpan.FromSeconds(30), TimeSpan.Zero);
 
     /// <summary>This host's copy of any resource; null = it has none.</summary>
     public ReplicaCopy? CopyOf(string resource) => All().Find(one => one.Copy.Resource == resource) is { } one ? CopyOf(one) : null;
@@ -106,7 +106,8 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
     /// <summary>The paths that lead to DRBD devices, each with its resource. A device's node can outlast a resource that is down.</summary>
     private List<(string Path, DrbdStatus? Resource)> Find(IEnumerable<string> paths)
     {
-        var disks = paths.Select(path => (Path: path, Real: system.Resolve(path) ?? "")).Where(disk => DeviceStack.IsDrbdNode(disk.Real));
+        var disks =
+            paths.Select(path => (Path: path, Real: system.Resolve(path) ?? "")).Where(disk => BlockDeviceStack.IsDrbdNode(disk.Real));
         var all = new Lazy<List<DrbdStatus>>(All);
         return [.. disks.Select(disk => (disk.Path, all.Value.Find(one => one.Devices.Contains(Path.GetFileName(disk.Real)))))];
     }

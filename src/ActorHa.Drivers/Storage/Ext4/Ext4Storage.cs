@@ -23,7 +23,7 @@ internal sealed class Ext4Storage(StorageSystem system, LvmStorage lvm) : IStora
     /// <summary>
     /// Each volume's MMP block from when it was last mounted here. A logical volume cannot be read while it is not active.
     /// </summary>
-    private readonly ConcurrentDictionary<string, (int Pid, MmpBlock? Block)> _seen = new();
+    private readonly ConcurrentDictionary<string, (int Pid, MultiMountProtectionBlock? Block)> _seen = new();
 
     private string OwnName => system.Read("/proc/sys/kernel/hostname") ?? "";
 
@@ -32,7 +32,7 @@ internal sealed class Ext4Storage(StorageSystem system, LvmStorage lvm) : IStora
         var wait = TimeSpan.Zero;
         foreach (var (name, path) in vm.FileSystems)
         {
-            if (path is null) wait += MmpBlock.UsualWait;
+            if (path is null) wait += MultiMountProtectionBlock.UsualWait;
             else if (BlockOf(path, vm.Pid) is not { } block) continue;
             else if (!policies.ClearMmp) wait += block.Wait;
             else facts = facts with { Clients = facts.Clients.Add(new(Kind, name, OwnName) { IsOfAnyBoot = true, Lease = block.Wait }) };
@@ -55,14 +55,14 @@ internal sealed class Ext4Storage(StorageSystem system, LvmStorage lvm) : IStora
         if (vm.FileSystems.FirstOrDefault(volume => volume.Name == client.Place)?.Path is not { } path) return false;
         lvm.Prepare(new([path], []));
         // Any other host that has mounted it since may be running.
-        if (MmpBlock.Read(path)?.MountedBy != client.Id || !isAllowed()) return false;
+        if (MultiMountProtectionBlock.Read(path)?.MountedBy != client.Id || !isAllowed()) return false;
         system.Ask(Timeout, "tune2fs", "-f", "-E", "clear_mmp", path);
         return true;
     }
 
-    private MmpBlock? BlockOf(string path, int pid)
+    private MultiMountProtectionBlock? BlockOf(string path, int pid)
     {
-        if (pid > 0 && _seen.GetValueOrDefault(path).Pid != pid) _seen[path] = (pid, MmpBlock.Read(path));
+        if (pid > 0 && _seen.GetValueOrDefault(path).Pid != pid) _seen[path] = (pid, MultiMountProtectionBlock.Read(path));
         return _seen.GetValueOrDefault(path).Block;
     }
 }

@@ -12,8 +12,8 @@ internal sealed partial class LvmStorage(StorageSystem system) : IStorageKind
     /// <summary>Folders under /dev that look like a volume group's.</summary>
     private static readonly string[] NoGroups = ["disk", "drbd", "rbd", "md", "shm", "block", "zvol"];
 
-    private readonly AnswerCache<Dictionary<string, LogicalVolume>> _volumes = new(system.Time, ListHolds, ListHolds);
-    private readonly DeviceStack _stack = new(system);
+    private readonly ExpiringCache<Dictionary<string, LogicalVolume>> _volumes = new(system.Time, ListHolds, ListHolds);
+    private readonly BlockDeviceStack _stack = new(system);
 
     /// <summary>Whether a start would activate what is missing at this path.</summary>
     public bool IsInactive(string path) => InactiveName(path) is { } name && TryFind(name) is not null;

@@ -15,7 +15,7 @@ internal sealed partial class NfsStorage(StorageSystem system) : IStorageKind
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    private readonly AnswerCache<List<StorageClient>> _clients = new(system.Time, TimeSpan.FromMinutes(10), TimeSpan.FromSeconds(25));
+    private readonly ExpiringCache<List<StorageClient>> _clients = new(system.Time, TimeSpan.FromMinutes(10), TimeSpan.FromSeconds(25));
 
     public DiskFacts CheckLocks(VmStorageParts vm, DiskFacts facts, Policies policies)
     {

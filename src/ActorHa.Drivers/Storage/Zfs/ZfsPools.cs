@@ -25,7 +25,7 @@ internal sealed class ZfsPools(StorageSystem system, string program)
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(30), ChangeTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
 
-    private readonly AnswerCache<ZfsPool?> _lists = new(system.Time, Lifetime, Lifetime);
+    private readonly ExpiringCache<ZfsPool?> _lists = new(system.Time, Lifetime, Lifetime);
     private int _generation;
 
     /// <summary>Null if it does not exist, or is not imported. Callers share an answer until <see cref="Forget"/>, 2 s at most.</summary>

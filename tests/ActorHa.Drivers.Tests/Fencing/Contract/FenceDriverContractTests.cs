@@ -25,7 +25,7 @@ public sealed class FenceDriverContractTests
     private static readonly string[] Macs = ["02:00:00:00:01:01"];
 
     [Fact]
-    public void Every_fence_driver_has_a_contract_fixture() => Assert.Equal(DeviceRegistry.Drivers.Order(), DriverWorld.Of.Keys.Order());
+    public void Every_fence_driver_has_a_contract_fixture() => Assert.Equal(FenceDeviceRegistry.Drivers.Order(), DriverWorld.Of.Keys.Order());
 
     [NeedsFact(Programs, root: true), Trait("Needs", "root")]
     public Task A_device_reads_the_power_and_switches_it_off_and_on() => Each(async (world, device) =>
@@ -120,9 +120,9 @@ public sealed class FenceDriverContractTests
     [Fact]
     public async Task A_device_that_cannot_be_made_answers_with_the_reason()
     {
-        foreach (var driver in DeviceRegistry.Drivers.Append("pdu"))
+        foreach (var driver in FenceDeviceRegistry.Drivers.Append("pdu"))
         {
-            await using var registry = new DeviceRegistry(Secrets(new Secret("switchThePower")));
+            await using var registry = new FenceDeviceRegistry(Secrets(new Secret("switchThePower")));
             var device =
                 registry.Make("dev", new DeviceConfig(driver, ImmutableSortedDictionary<string, string>.Empty.Add("nonsense", "x")), "1");
             var reading = await Read(device);
@@ -154,10 +154,10 @@ public sealed class FenceDriverContractTests
         Task.WhenAll(DriverWorld.All.Select(async kind =>
         {
             await using var world = kind.Make(granted);
-            await using var registry = new DeviceRegistry(Secrets(password ?? world.Password)) { AgentFolder = world.AgentFolder };
+            await using var registry = new FenceDeviceRegistry(Secrets(password ?? world.Password)) { AgentFolder = world.AgentFolder };
             var options = world.Options.ToImmutableSortedDictionary(o => o.Item1, o => o.Item2, StringComparer.Ordinal);
             await using var device = registry.Make("dev", new DeviceConfig(kind.Driver, options), world.Plug);
-            Assert.True(device is not NoDevice, device.Name);
+            Assert.True(device is not UnavailableFenceDevice, device.Name);
             device.Expect(HttpWorld.Host, new(1));
             if (await Record.ExceptionAsync(() => act(world, device)) is { } failure) Assert.Fail($"{kind.Name}: {failure}");
         }));

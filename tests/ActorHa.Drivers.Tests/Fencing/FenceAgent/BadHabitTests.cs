@@ -92,9 +92,9 @@ public sealed class BadHabitTests : IDisposable
         foreach (var habit in new[] { "flood", "flood-errors" })
         {
             var began = Stopwatch.GetTimestamp();
-            var device = bench.Device(habit, patience: FenceAgentStamp.LongestLife);
+            var device = bench.Device(habit, patience: FenceAgentStamp.MaxRunTime);
             var (reading, answer) = (await Read(device), await Off(device));
-            Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, FenceAgentStamp.LongestLife);
+            Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, FenceAgentStamp.MaxRunTime);
             Assert.Equal((Power.Unknown, SwitchResult.Unanswered), (reading.Power, answer.Result));
             Assert.Contains("printed more than", reading.Detail, StringComparison.Ordinal);
         }
@@ -176,7 +176,7 @@ public sealed class BadHabitTests : IDisposable
     public async Task An_agent_whose_starter_died_ends_by_its_deadline()
     {
         // As the driver starts it, but with nobody who looks after it.
-        using var hanging = Process.Start(FenceRun.StartInfo(Path.Combine(bench.Folder, "fence_habits"), Short))!;
+        using var hanging = Process.Start(FenceProgramRun.StartInfo(Path.Combine(bench.Folder, "fence_habits"), Short))!;
         await hanging.StandardInput.WriteAsync($"habit=deaf\nstate={bench.Folder}\naction=off\n");
         hanging.StandardInput.Close();
         await hanging.WaitForExitAsync().WaitAsync(HabitBench.Slack);
@@ -201,8 +201,8 @@ public sealed class BadHabitTests : IDisposable
             Thread.Sleep(2000);
             return "action=status\n";
         }
-        var run = await FenceRun.RunAsync("/bin/true", Late, HabitBench.Slack, 65536, default);
-        Assert.Equal((RunEnd.Exited, 0), (run.End, run.ExitCode));
+        var run = await FenceProgramRun.RunAsync("/bin/true", Late, HabitBench.Slack, 65536, default);
+        Assert.Equal((FenceProgramOutcome.Exited, 0), (run.End, run.ExitCode));
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
@@ -218,7 +218,7 @@ public sealed class BadHabitTests : IDisposable
     [NeedsFact("python3 unshare timeout", root: true)]
     public async Task An_off_does_not_wait_for_a_reading_that_hangs()
     {
-        var unit = bench.Unit("hang", patience: FenceAgentStamp.LongestLife, more: ("option.only", "status"));
+        var unit = bench.Unit("hang", patience: FenceAgentStamp.MaxRunTime, more: ("option.only", "status"));
         var device = unit.Plug("1");
         var readings = new[] { Read(device), Read(unit.Plug("2")) };
         await Until(() => bench.Done == "status");

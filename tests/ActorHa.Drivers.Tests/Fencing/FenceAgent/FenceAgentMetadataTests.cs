@@ -53,7 +53,7 @@ public sealed class FenceAgentMetadataTests
                 "the plug must be named",
             ],
             Problems(
-                FenceAgentUnit.OnlyPlug,
+                FenceAgentRunner.OnlyPlug,
                 [("lanplus", "maybe"), ("method", "both"), ("power_wait", "2s"), ("udpport", "1161")],
                 secrets: "token"));
     }
@@ -108,16 +108,16 @@ public sealed class FenceAgentMetadataTests
     public void Oversized_metadata_is_refused() =>
         Assert.Throws<FormatException>(
             () => FenceAgentMetadata.Parse(
-                $"<resource-agent name='x'><longdesc>{new string('x', FenceAgentMetadata.MostBytes)}</longdesc></resource-agent>"));
+                $"<resource-agent name='x'><longdesc>{new string('x', FenceAgentMetadata.MaxBytes)}</longdesc></resource-agent>"));
 
     [NeedsFact("fence_ipmilan unshare timeout", root: true), Trait("Needs", "root")]
     [Trait("Length", "Long")]
     public async Task Every_installed_agent_of_the_trust_table_has_readable_metadata()
     {
         var read = new List<string>();
-        foreach (var agent in BelievedAgents.All.Where(a => File.Exists(Path.Combine(FenceAgentUnit.Folder, a))))
+        foreach (var agent in TrustedFenceAgents.All.Where(a => File.Exists(Path.Combine(FenceAgentRunner.Folder, a))))
         {
-            var unit = new FenceAgentUnit(
+            var unit = new FenceAgentRunner(
                 FenceAgentOptions.Parse(new Dictionary<string, string> { ["agent"] = agent, ["secrets"] = "" }),
                 new Dictionary<string, string>());
             var (metadata, why) = await unit.MetadataAsync(TimeSpan.FromSeconds(30), default);

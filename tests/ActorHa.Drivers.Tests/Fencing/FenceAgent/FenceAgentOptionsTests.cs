@@ -15,7 +15,7 @@ public sealed class FenceAgentOptionsTests
             ["trust-off"] = "yes",
             ["option.ip"] = "192.0.2.7",
         });
-        Assert.Equal(("fence_ipmilan", TimeSpan.FromSeconds(12.5), true), (options.Agent, options.Patience, options.TrustOff));
+        Assert.Equal(("fence_ipmilan", TimeSpan.FromSeconds(12.5), true), (options.Agent, options.Timeout, options.TrustOff));
         Assert.Equal(["password", "hexadecimal_kg"], options.Secrets.AsEnumerable());
         Assert.Equal("192.0.2.7", options.Options["ip"]);
     }
@@ -24,7 +24,7 @@ public sealed class FenceAgentOptionsTests
     public void Omitted_options_have_safe_defaults()
     {
         var options = FenceAgentOptions.Parse(new Dictionary<string, string> { ["agent"] = "fence_redfish" });
-        Assert.Equal((TimeSpan.FromSeconds(20), false), (options.Patience, options.TrustOff));
+        Assert.Equal((TimeSpan.FromSeconds(20), false), (options.Timeout, options.TrustOff));
         Assert.Equal(["password"], options.Secrets.AsEnumerable());
     }
 
@@ -51,7 +51,7 @@ public sealed class FenceAgentOptionsTests
     [InlineData("1\naction=on")]
     public void A_plug_is_one_line_and_one_plug(string plug)
     {
-        var unit = new FenceAgentUnit(
+        var unit = new FenceAgentRunner(
             FenceAgentOptions.Parse(new Dictionary<string, string> { ["agent"] = "fence_apc", ["secrets"] = "" }),
             new Dictionary<string, string>());
         Assert.Throws<FormatException>(() => unit.Plug(plug));
@@ -63,10 +63,10 @@ public sealed class FenceAgentOptionsTests
         var options = FenceAgentOptions.Parse(new Dictionary<string, string> { ["agent"] = "fence_apc" });
         Assert.Contains(
             "password is missing",
-            Assert.Throws<FormatException>(() => new FenceAgentUnit(options, new Dictionary<string, string>())).Message,
+            Assert.Throws<FormatException>(() => new FenceAgentRunner(options, new Dictionary<string, string>())).Message,
             StringComparison.Ordinal);
         var broken = Assert.Throws<FormatException>(
-            () => new FenceAgentUnit(options, new Dictionary<string, string> { ["password"] = "hidden\naction=on" }));
+            () => new FenceAgentRunner(options, new Dictionary<string, string> { ["password"] = "hidden\naction=on" }));
         Assert.DoesNotContain("hidden", broken.Message, StringComparison.Ordinal);
     }
 
@@ -74,7 +74,7 @@ public sealed class FenceAgentOptionsTests
     public void Secrets_are_redacted_in_each_encoding_that_agents_use()
     {
         const string secret = "a'b \"c\" <d>&\\e";
-        var redactor = new Redactor([secret, ""]);
+        var redactor = new SecretRedactor([secret, ""]);
         Assert.Equal("x *** y", redactor.LastLine($"x {secret} y\n\n"));
         Assert.Equal("***", redactor.LastLine(Uri.EscapeDataString(secret)));
         Assert.Equal("'***'", redactor.LastLine("'a'\"'\"'b \"c\" <d>&\\e'"));

@@ -75,7 +75,7 @@ public sealed class HabitBench : IDisposable
     public IFenceDevice Device(string habit = "", string agent = "fence_habits", TimeSpan? patience = null, bool trust = true, TimeProvider? time = null, string plug = "1", params (string, string)[] more) =>
         Unit(habit, agent, patience, trust, time, more).Plug(plug);
 
-    public FenceAgentUnit Unit(string habit = "", string agent = "fence_habits", TimeSpan? patience = null, bool trust = true, TimeProvider? time = null, params (string, string)[] more) =>
+    public FenceAgentRunner Unit(string habit = "", string agent = "fence_habits", TimeSpan? patience = null, bool trust = true, TimeProvider? time = null, params (string, string)[] more) =>
         new(FenceAgentOptions.Parse(Options(habit, agent, patience, trust, more)), new Dictionary<string, string> { ["password"] = Password }, Folder, time);
 
     public void Dispose() => Directory.Delete(Folder, recursive: true);

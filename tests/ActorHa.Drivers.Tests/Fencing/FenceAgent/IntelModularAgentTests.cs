@@ -45,7 +45,7 @@ public sealed class IntelModularAgentTests : IAsyncLifetime
     }
 
     private FenceAgentPlug Plug(string slot = "1", bool trust = false) =>
-        new FenceAgentUnit(FenceAgentOptions.Parse(new Dictionary<string, string>
+        new FenceAgentRunner(FenceAgentOptions.Parse(new Dictionary<string, string>
         {
             ["agent"] = "fence_intelmodular",
             ["trust-off"] = trust ? "yes" : "no",

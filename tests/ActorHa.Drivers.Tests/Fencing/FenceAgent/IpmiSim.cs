@@ -30,7 +30,7 @@ internal sealed class IpmiSim : IAsyncDisposable
     }
 
     /// <summary>Cipher suite 3, because the simulator does not tell which it has, and ipmitool would ask for seconds.</summary>
-    public FenceAgentPlug Plug(string plug = FenceAgentUnit.OnlyPlug, string password = Password, string patience = "20s", params (string Name, string Value)[] more)
+    public FenceAgentPlug Plug(string plug = FenceAgentRunner.OnlyPlug, string password = Password, string patience = "20s", params (string Name, string Value)[] more)
     {
         var options = new Dictionary<string, string>
         {
@@ -44,7 +44,7 @@ internal sealed class IpmiSim : IAsyncDisposable
             ["option.power_wait"] = "0",
         };
         foreach (var (name, value) in more) options[name] = value;
-        return new FenceAgentUnit(FenceAgentOptions.Parse(options), new Dictionary<string, string> { ["password"] = password }).Plug(plug);
+        return new FenceAgentRunner(FenceAgentOptions.Parse(options), new Dictionary<string, string> { ["password"] = password }).Plug(plug);
     }
 
     public void Kill() => bmc.Kill();

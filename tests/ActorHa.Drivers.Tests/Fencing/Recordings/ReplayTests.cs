@@ -58,7 +58,7 @@ public sealed class ReplayTests
         FenceProbeDto host, DeviceConfig config, string plug, string agents, string ipmiTool)
     {
         var secrets = DeviceSecrets.Of("dev", config).ToDictionary(name => name, _ => new Secret(HttpDeviceSimulator.UsualPassword));
-        await using var registry = new DeviceRegistry(secrets) { AgentFolder = agents, IpmiProgram = ipmiTool };
+        await using var registry = new FenceDeviceRegistry(secrets) { AgentFolder = agents, IpmiProgram = ipmiTool };
         await using var device = registry.Make("dev", config, plug);
         device.Expect(new(host.Uuid, host.Serial, HasBattery: false), new(1));
         return await FenceProbe.StepsAsync(device, host.Macs, [HttpDeviceSimulator.UsualPassword], Timeout, default);

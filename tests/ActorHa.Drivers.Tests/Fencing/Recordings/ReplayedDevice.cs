@@ -90,7 +90,7 @@ internal sealed class ReplayedDevice : IAsyncDisposable
     {
         protected override async Task<JsonNode?> AnswerAsync(HttpContext context)
         {
-            var question = DeviceTrace.Question(context.Request.Method, $"{context.Request.Path}{context.Request.QueryString}");
+            var question = FenceDeviceTrace.Question(context.Request.Method, $"{context.Request.Path}{context.Request.QueryString}");
             if (exchanges.FindAll(exchange => exchange.Question == question) is not [var said, .. var later]) return Status(context, 404);
             if (later.Count > 0) exchanges.RemoveAt(exchanges.IndexOf(said));
             context.Response.StatusCode = said.Status;

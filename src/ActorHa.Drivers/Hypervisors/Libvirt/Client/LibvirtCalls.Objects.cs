@@ -43,7 +43,7 @@ internal static unsafe partial class LibvirtCalls
     internal static partial int virDomainCheckpointFree(nint checkpoint);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial nint virStoragePoolLookupByName(ConnectionHandle connection, string name);
+    internal static partial nint virStoragePoolLookupByName(LibvirtConnectionHandle connection, string name);
 
     [LibraryImport(Library)]
     internal static partial int virStoragePoolIsActive(nint pool);
@@ -61,7 +61,7 @@ internal static unsafe partial class LibvirtCalls
     internal static partial int virStorageVolFree(nint volume);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial nint virNetworkLookupByName(ConnectionHandle connection, string name);
+    internal static partial nint virNetworkLookupByName(LibvirtConnectionHandle connection, string name);
 
     [LibraryImport(Library)]
     internal static partial int virNetworkIsActive(nint network);
@@ -73,16 +73,16 @@ internal static unsafe partial class LibvirtCalls
     internal static partial int virNetworkFree(nint network);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial nint virNWFilterLookupByName(ConnectionHandle connection, string name);
+    internal static partial nint virNWFilterLookupByName(LibvirtConnectionHandle connection, string name);
 
     [LibraryImport(Library)]
     internal static partial int virNWFilterFree(nint filter);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial nint virSecretLookupByUUIDString(ConnectionHandle connection, string uuid);
+    internal static partial nint virSecretLookupByUUIDString(LibvirtConnectionHandle connection, string uuid);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial nint virSecretLookupByUsage(ConnectionHandle connection, int type, string usage);
+    internal static partial nint virSecretLookupByUsage(LibvirtConnectionHandle connection, int type, string usage);
 
     [LibraryImport(Library)]
     internal static partial int virSecretFree(nint secret);

@@ -45,11 +45,11 @@ internal static unsafe partial class LibvirtCalls
 
     [LibraryImport(QemuLibrary, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int virConnectDomainQemuMonitorEventRegister(
-        ConnectionHandle connection, nint domain, string name, nint callback, nint context, nint free, uint flags);
+        LibvirtConnectionHandle connection, nint domain, string name, nint callback, nint context, nint free, uint flags);
 
     [LibraryImport(QemuLibrary, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial nint virDomainQemuAgentCommand(DomainHandle domain, string command, int seconds, uint flags);
 
     [LibraryImport(QemuLibrary)]
-    internal static partial int virConnectDomainQemuMonitorEventDeregister(ConnectionHandle connection, int callback);
+    internal static partial int virConnectDomainQemuMonitorEventDeregister(LibvirtConnectionHandle connection, int callback);
 }

@@ -40,38 +40,38 @@ internal static unsafe partial class LibvirtCalls
         int milliseconds, delegate* unmanaged[Cdecl]<int, nint, void> tick, nint context, nint free);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial ConnectionHandle virConnectOpen(string uri);
+    internal static partial LibvirtConnectionHandle virConnectOpen(string uri);
 
     [LibraryImport(Library)]
     internal static partial int virConnectClose(nint connection);
 
     [LibraryImport(Library)]
-    internal static partial int virConnectIsAlive(ConnectionHandle connection);
+    internal static partial int virConnectIsAlive(LibvirtConnectionHandle connection);
 
     [LibraryImport(Library)]
     internal static partial int virConnectDomainEventRegisterAny(
-        ConnectionHandle connection, nint domain, int kind, nint callback, nint context, nint free);
+        LibvirtConnectionHandle connection, nint domain, int kind, nint callback, nint context, nint free);
 
     [LibraryImport(Library)]
-    internal static partial int virConnectDomainEventDeregisterAny(ConnectionHandle connection, int callback);
+    internal static partial int virConnectDomainEventDeregisterAny(LibvirtConnectionHandle connection, int callback);
 
     [LibraryImport(Library)]
-    internal static partial int virConnectListAllDomains(ConnectionHandle connection, out nint* domains, uint flags);
+    internal static partial int virConnectListAllDomains(LibvirtConnectionHandle connection, out nint* domains, uint flags);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial nint virConnectDomainXMLToNative(ConnectionHandle connection, string format, string xml, uint flags);
+    internal static partial nint virConnectDomainXMLToNative(LibvirtConnectionHandle connection, string format, string xml, uint flags);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial DomainHandle virDomainLookupByName(ConnectionHandle connection, string name);
+    internal static partial DomainHandle virDomainLookupByName(LibvirtConnectionHandle connection, string name);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial nint virDomainLookupByUUIDString(ConnectionHandle connection, string uuid);
+    internal static partial nint virDomainLookupByUUIDString(LibvirtConnectionHandle connection, string uuid);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial DomainHandle virDomainCreateXML(ConnectionHandle connection, string xml, uint flags);
+    internal static partial DomainHandle virDomainCreateXML(LibvirtConnectionHandle connection, string xml, uint flags);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial DomainHandle virDomainDefineXML(ConnectionHandle connection, string xml);
+    internal static partial DomainHandle virDomainDefineXML(LibvirtConnectionHandle connection, string xml);
 
     [LibraryImport(Library)]
     internal static partial int virDomainFree(nint domain);
@@ -108,7 +108,7 @@ internal static unsafe partial class LibvirtCalls
 }
 
 /// <summary>A native connection. Closing it calls libvirt's daemon, which may hang, so never leave that to the finalizer.</summary>
-internal sealed class ConnectionHandle() : SafeHandleZeroOrMinusOneIsInvalid(true)
+internal sealed class LibvirtConnectionHandle() : SafeHandleZeroOrMinusOneIsInvalid(true)
 {
     protected override bool ReleaseHandle() => LibvirtCalls.virConnectClose(handle) >= 0;
 }

@@ -14,10 +14,10 @@ internal sealed class LibvirtClient(string uri, Action<DomainEvent> onEvent)
     private volatile bool _closed;
 
     /// <summary>Whether the connection for events is alive.</summary>
-    internal bool Hears => Volatile.Read(ref _events)?.IsAlive == true;
+    internal bool ReceivesEvents => Volatile.Read(ref _events)?.IsAlive == true;
 
     /// <summary>The time since this agent first connected to libvirt's daemon. A restart of the daemon does not reset it.</summary>
-    internal TimeSpan Answers => Stopwatch.GetElapsedTime(Interlocked.Read(ref _firstConnectedAt));
+    internal TimeSpan SinceFirstConnection => Stopwatch.GetElapsedTime(Interlocked.Read(ref _firstConnectedAt));
 
     /// <summary>Runs a request on a new connection.</summary>
     /// <exception cref="IOException">libvirt cannot be reached, or refuses; the message says why.</exception>
@@ -69,7 +69,7 @@ internal sealed class LibvirtClient(string uri, Action<DomainEvent> onEvent)
             var events = LibvirtConnection.Open(uri);
             Interlocked.CompareExchange(ref _firstConnectedAt, Stopwatch.GetTimestamp(), 0);
             Volatile.Write(ref _events, events);
-            events.Hear(onEvent);
+            events.Subscribe(onEvent);
         }
     }
 

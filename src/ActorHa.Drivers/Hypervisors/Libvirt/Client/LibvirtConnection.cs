@@ -8,10 +8,10 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// </summary>
 internal sealed partial class LibvirtConnection : IDisposable
 {
-    private readonly ConnectionHandle _handle;
+    private readonly LibvirtConnectionHandle _handle;
     private IDisposable? _subscription;
 
-    private LibvirtConnection(ConnectionHandle handle) => _handle = handle;
+    private LibvirtConnection(LibvirtConnectionHandle handle) => _handle = handle;
 
     /// <summary>Whether the connection is still usable. The daemon is not contacted.</summary>
     internal bool IsAlive
@@ -51,7 +51,7 @@ internal sealed partial class LibvirtConnection : IDisposable
     }
 
     /// <summary>Subscribes to the events of all domains. The handler runs on libvirt's thread, and must not block.</summary>
-    internal void Hear(Action<DomainEvent> onEvent) => _subscription = LibvirtEvents.Hear(_handle, onEvent);
+    internal void Subscribe(Action<DomainEvent> onEvent) => _subscription = LibvirtEvents.Subscribe(_handle, onEvent);
 
     /// <summary>Starts a domain that libvirt forgets when it ends. Returns when it runs.</summary>
     internal void Create(string xml)
@@ -61,7 +61,7 @@ internal sealed partial class LibvirtConnection : IDisposable
     }
 
     /// <summary>Lets libvirt build a domain's QEMU command line without starting it. Throws if this host lacks something for it.</summary>
-    internal unsafe void Rehearse(string xml)
+    internal unsafe void DryRun(string xml)
     {
         var arguments = LibvirtCalls.virConnectDomainXMLToNative(_handle, "qemu-argv", xml, 0);
         if (arguments == 0) throw LibvirtException.Last();

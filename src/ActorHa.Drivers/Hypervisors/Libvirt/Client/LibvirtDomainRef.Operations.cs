@@ -3,7 +3,7 @@ using static ActorHa.Drivers.Hypervisors.Libvirt.LibvirtCalls;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>Why a guest does not run, as far as that decides who may resume it.</summary>
-internal enum DomainPause
+internal enum DomainPauseReason
 {
     /// <summary>The guest is running, is shut off, or is paused for a reason that resuming does not remove.</summary>
     None,
@@ -40,18 +40,18 @@ internal sealed partial class LibvirtDomainRef
     // struct _virDomainJobInfo: a type, two times, and three counters each for all data, memory and files.
     private const int JobInfoWords = 12, DataTotal = 3, DataProcessed = 4, DataRemaining = 5;
 
-    internal DomainPause Pause
+    internal DomainPauseReason Pause
     {
         get
         {
             Check(virDomainGetState(handle, out var state, out var reason, 0));
             return (state, reason) switch
             {
-                (Paused, PausedByUser or PausedFromSnapshot) => DomainPause.ByUser,
-                (Paused, PausedForMigration) => DomainPause.ForMigration,
-                (Paused, PausedForIoError) => DomainPause.ForIoError,
-                (PmSuspended, _) => DomainPause.Sleeps,
-                _ => DomainPause.None,
+                (Paused, PausedByUser or PausedFromSnapshot) => DomainPauseReason.ByUser,
+                (Paused, PausedForMigration) => DomainPauseReason.ForMigration,
+                (Paused, PausedForIoError) => DomainPauseReason.ForIoError,
+                (PmSuspended, _) => DomainPauseReason.Sleeps,
+                _ => DomainPauseReason.None,
             };
         }
     }

@@ -57,23 +57,24 @@ internal sealed partial class LibvirtDomainRef(DomainHandle handle) : IDisposabl
         LibvirtCalls.Text(LibvirtCalls.virDomainGetXMLDesc(handle, LibvirtCalls.AsDefined | LibvirtCalls.WithSecrets));
 
     /// <summary>libvirt's records of its snapshots and checkpoints.</summary>
-    internal unsafe List<DomainRecord> Records()
+    internal unsafe List<DomainSnapshotRecord> Records()
     {
         var count = Check(LibvirtCalls.virDomainListAllSnapshots(handle, out var snapshots, 0));
         var records = Read(snapshots, count, LibvirtCalls.virDomainSnapshotFree, snapshot => Record(
-            DomainRecord.Snapshot,
+            DomainSnapshotRecord.Snapshot,
             LibvirtCalls.Text(LibvirtCalls.virDomainSnapshotGetXMLDesc(snapshot, LibvirtCalls.WithSecrets)),
             Check(LibvirtCalls.virDomainSnapshotIsCurrent(snapshot, 0)) == 1));
         count = Check(LibvirtCalls.virDomainListAllCheckpoints(handle, out var checkpoints, 0));
         records.AddRange(Read(checkpoints, count, LibvirtCalls.virDomainCheckpointFree, checkpoint => Record(
-            DomainRecord.Checkpoint, LibvirtCalls.Text(LibvirtCalls.virDomainCheckpointGetXMLDesc(checkpoint, WithoutDomain)), false)));
+            DomainSnapshotRecord.Checkpoint, LibvirtCalls.Text(LibvirtCalls.virDomainCheckpointGetXMLDesc(checkpoint, WithoutDomain)),
+            false)));
         return records;
     }
 
     /// <summary>Gives libvirt a record back, after its parent. No image is touched.</summary>
-    internal void Redefine(DomainRecord record)
+    internal void Redefine(DomainSnapshotRecord record)
     {
-        var isSnapshot = record.Kind == DomainRecord.Snapshot;
+        var isSnapshot = record.Kind == DomainSnapshotRecord.Snapshot;
         var flags = record.IsCurrent ? OnlyRecord | AsCurrent : OnlyRecord;
         var made = isSnapshot
             ? LibvirtCalls.virDomainSnapshotCreateXML(handle, record.Xml, flags)
@@ -108,13 +109,14 @@ internal sealed partial class LibvirtDomainRef(DomainHandle handle) : IDisposabl
 
     public void Dispose() => handle.Dispose();
 
-    private static DomainRecord Record(string kind, string xml, bool isCurrent)
+    private static DomainSnapshotRecord Record(string kind, string xml, bool isCurrent)
     {
         var root = XElement.Parse(xml);
-        return new DomainRecord(kind, root.Element("name")!.Value, root.Element("parent")?.Element("name")?.Value, isCurrent, xml);
+        return new DomainSnapshotRecord(kind, root.Element("name")!.Value, root.Element("parent")?.Element("name")?.Value, isCurrent, xml);
     }
 
-    private static unsafe List<DomainRecord> Read(nint* list, int count, Func<nint, int> free, Func<nint, DomainRecord> read)
+    private static unsafe List<DomainSnapshotRecord> Read(
+        nint* list, int count, Func<nint, int> free, Func<nint, DomainSnapshotRecord> read)
     {
         var objects = new ReadOnlySpan<nint>(list, count).ToArray();
         NativeMemory.Free(list);

@@ -54,7 +54,7 @@ internal static unsafe class LibvirtEvents
 
     /// <summary>Subscribes to a connection's events until the result is disposed of.</summary>
     /// <exception cref="LibvirtException">libvirt refuses the subscription.</exception>
-    internal static IDisposable Hear(ConnectionHandle connection, Action<DomainEvent> handler)
+    internal static IDisposable Subscribe(LibvirtConnectionHandle connection, Action<DomainEvent> handler)
     {
         var id = (nint)Interlocked.Increment(ref _last);
         Handlers[id] = handler;
@@ -160,7 +160,7 @@ internal static unsafe class LibvirtEvents
         Dispatch(handler, domain, kind, byGuest ? 1 : 0);
     }
 
-    private sealed class Subscription(ConnectionHandle connection, nint id) : IDisposable
+    private sealed class Subscription(LibvirtConnectionHandle connection, nint id) : IDisposable
     {
         internal List<int> Callbacks { get; } = [];
 

@@ -8,14 +8,14 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// <summary>
 /// Removes libvirt's own definition of a VM when the cluster begins to manage it. Otherwise a person or autostart could start the VM from
 /// it while it runs elsewhere. The definition is restored when the VM leaves the cluster. For the time between, see
-/// <see cref="DefinitionKeeper"/>.
+/// <see cref="PersistentDefinitionSync"/>.
 /// </summary>
 internal sealed class DomainDefinitionManager(
-    LibvirtOptions options, MemberName host, DomainIds ids, NamesakeDomains namesakes, DomainFollower follower)
+    LibvirtOptions options, MemberName host, DomainVmMap ids, DomainNameConflicts namesakes, DomainStatusTracker follower)
 {
-    private readonly TakenDefinitions? _taken = options.StateDirectory is { } folder ? new(folder) : null;
-    private readonly DefinitionKeeper _keeper = new(options, host, ids, follower);
-    private readonly DomainReturner _returner = new(options, host, follower);
+    private readonly OriginalDefinitionStore? _taken = options.StateDirectory is { } folder ? new(folder) : null;
+    private readonly PersistentDefinitionSync _keeper = new(options, host, ids, follower);
+    private readonly DomainDefinitionRestorer _returner = new(options, host, follower);
     private readonly ConcurrentDictionary<VmName, GivenBackVm> _returned = new();
     private readonly LibvirtPreflight _preflight = new(host);
     private readonly ConcurrentDictionary<VmName, string> _newest = new();
@@ -39,7 +39,7 @@ internal sealed class DomainDefinitionManager(
     /// <summary>Updates the managed VMs.</summary>
     internal void Know(IReadOnlyDictionary<VmName, string> vms) => Note(_managed with { Vms = vms });
 
-    /// <summary>See <see cref="DefinitionKeeper.Know"/>.</summary>
+    /// <summary>See <see cref="PersistentDefinitionSync.Know"/>.</summary>
     internal bool Know(IReadOnlyDictionary<VmName, VmPlace> places) => _keeper.Know(places) && _managed.IsCurrent;
 
     /// <summary>See <see cref="IObservesVms.Know"/>.</summary>
@@ -58,7 +58,7 @@ internal sealed class DomainDefinitionManager(
     /// <summary>The VMs whose definitions libvirt has not got back.</summary>
     internal List<VmName> Taken => [.. (_taken?.All() ?? []).Union(Due().Where(vm => !vm.IsDone).Select(vm => vm.Vm))];
 
-    /// <summary>See <see cref="TakenDefinitions.HadAutostart"/>.</summary>
+    /// <summary>See <see cref="OriginalDefinitionStore.HadAutostart"/>.</summary>
     internal bool HadAutostart(VmName vm) => _taken?.HadAutostart(vm) == true;
 
     /// <summary>Makes VMs that were given back start with this host again. One that libvirt has no definition of is left out.</summary>
@@ -97,7 +97,7 @@ internal sealed class DomainDefinitionManager(
         {
             if (namesakes.Exists(vm))
             {
-                descriptions.Add(Describe(vm, NoteObstacle(vm, NamesakeDomains.Obstacle(vm))));
+                descriptions.Add(Describe(vm, NoteObstacle(vm, DomainNameConflicts.Obstacle(vm))));
                 continue;
             }
 
@@ -161,16 +161,16 @@ internal sealed class DomainDefinitionManager(
     }
 
     /// <summary>Applies the cluster's newest definition. If that has changed, libvirt's original XML is outdated and is dropped.</summary>
-    private TakenDefinition Newest(VmName vm, TakenDefinition taken) =>
+    private OriginalDomainDefinition Newest(VmName vm, OriginalDomainDefinition taken) =>
         _newest.TryGetValue(vm, out var newest) && newest != taken.Definition ? taken with { Definition = newest, Xml = null } : taken;
 
-    private void TakeOut(LibvirtConnection connection, VmName vm, TakenDefinition? begun, string definition, string? definedAs)
+    private void TakeOut(LibvirtConnection connection, VmName vm, OriginalDomainDefinition? begun, string definition, string? definedAs)
     {
         using var domain = definedAs is null ? null : connection.Find(definedAs);
         var name = ids.NameFor(connection, vm);
         _definedAs.TryRemove(vm, out _);
         var taken = begun is null
-            ? new TakenDefinition(definition, domain?.Definition(), definedAs is not null, IsOut: false) { Name = definedAs }
+            ? new OriginalDomainDefinition(definition, domain?.Definition(), definedAs is not null, IsOut: false) { Name = definedAs }
             : Newest(vm, begun);
         if (begun is null) _taken!.NoteAutostart(vm, had: false);
         if (domain is not null)
@@ -180,24 +180,24 @@ internal sealed class DomainDefinitionManager(
             domain.StartsWithHost = false;
             var xml = domain.Definition();
             // libvirt would delete the TPM's state when the domain stops without a definition. So wait until it has stopped.
-            if (domain.IsActive && DomainText.MayLoseTpm(xml)) return;
+            if (domain.IsActive && DomainXmlBuilder.MayLoseTpm(xml)) return;
             // If the definition is replaced rather than removed, the domain keeps its snapshots and its saved memory.
             var isReplaced = definedAs == name && _keeper.IsToKeep(vm) && _keeper.Write(connection, vm, definition);
             if (isReplaced) taken = taken with { IsDefined = true };
-            else domain.Undefine(DomainText.HasTpm(xml));
+            else domain.Undefine(DomainXmlBuilder.HasTpm(xml));
         }
 
         _taken!.Keep(vm, taken with { IsOut = true });
     }
 
-    private string Keep(LibvirtConnection connection, VmName vm, TakenDefinition taken, string? definedAs)
+    private string Keep(LibvirtConnection connection, VmName vm, OriginalDomainDefinition taken, string? definedAs)
     {
         var now = Newest(vm, taken) with { Records = _keeper.RecordsOf(vm) ?? taken.Records };
         var trouble = "";
         if (IsSurelyManaged(vm, true))
         {
             if (definedAs is not null && !taken.IsDefined) _keeper.NoteArrival(vm);
-            if (definedAs is not null) trouble = _keeper.Tend(connection, vm, now.Definition, definedAs, now.Records);
+            if (definedAs is not null) trouble = _keeper.Reconcile(connection, vm, now.Definition, definedAs, now.Records);
             else _keeper.Add(connection, vm, now.Definition, now.Records);
             var name = definedAs ?? ids.LastName(vm);
             now = now with { IsDefined = IsDefined(connection, name) && (definedAs is not null || _keeper.IsToKeep(vm)) };

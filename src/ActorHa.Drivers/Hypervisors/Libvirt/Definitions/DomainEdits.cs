@@ -14,7 +14,7 @@ internal static class DomainEdits
     /// <summary>Removes ActorHa's additions and formats the XML as libvirt does, so that a diff shows only the edited lines.</summary>
     internal static string ForConfiguration(XElement edited, VmName vm, MemberName host)
     {
-        var domain = XElement.Parse(DomainText.ForKeeping(edited.ToString(), vm, host, edited.Element("name")?.Value));
+        var domain = XElement.Parse(DomainXmlBuilder.ForKeeping(edited.ToString(), vm, host, edited.Element("name")?.Value));
         using var text = new StringWriter(CultureInfo.InvariantCulture);
         using (var writer = new XmlTextWriter(text) { Formatting = Formatting.Indented, QuoteChar = '\'' }) domain.WriteTo(writer);
         return text.ToString().Replace(" />", "/>", StringComparison.Ordinal);

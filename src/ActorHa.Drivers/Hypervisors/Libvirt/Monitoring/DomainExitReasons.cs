@@ -38,7 +38,7 @@ internal sealed class DomainExitReasons(TimeSpan shutdownTimeout)
         _pressedByOthers.TryGetValue(vm, out var pressed) && Stopwatch.GetElapsedTime(pressed) < shutdownTimeout;
 
     /// <summary>Applies one of libvirt's events.</summary>
-    internal void Hear(VmName vm, DomainEvent domainEvent)
+    internal void OnEvent(VmName vm, DomainEvent domainEvent)
     {
         switch (domainEvent.Kind)
         {

@@ -34,7 +34,7 @@ internal sealed record DomainStatus(int Pid, string State, string Reason, string
     internal bool IsStarting => (State, Reason) is ("paused", "starting up") or ("shutoff", _);
 
     /// <summary>Why the guest is not executing although its process exists; null if it is running, starting or shutting down.</summary>
-    internal GuestNews? Standstill => (State, Reason) switch
+    internal GuestEvent? Standstill => (State, Reason) switch
     {
         // A restart would cut the dump short.
         ("crashed" or "paused", _) when Job == "dump" => new(VmNoticeKind.Paused, "libvirt is dumping its memory"),

@@ -22,19 +22,19 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     private static readonly HypervisorTask RebootFromInside = new(OperationKind.Reboot, "its guest", "");
 
     private readonly StorageSystem _system = new();
-    private readonly ContainerGroups _groups;
-    private readonly ContainerUnits _units;
+    private readonly ContainerCgroups _groups;
+    private readonly ContainerSystemdUnits _units;
     private readonly ContainerRuntime _runtime;
-    private readonly ContainerExits _exits;
+    private readonly ContainerExitListener _exits;
     private readonly ContainerVolumes _volumes;
-    private readonly BackgroundStarts _background;
+    private readonly BackgroundContainerStarts _background;
     private readonly ConcurrentDictionary<string, Task<string?>> _leftovers = new();
 
     /// <summary>For each container whose unit was seen at rest, the last init before that; null = it had none.</summary>
     private readonly ConcurrentDictionary<string, int?> _atRestAfter = new();
 
     internal ContainerBackend(HypervisorOptions options)
-        : base(options, ProxmoxKind.Container)
+        : base(options, ProxmoxGuestKind.Container)
     {
         _groups = new(_options.ControlGroups);
         _units = new(_system, _options);
@@ -46,10 +46,10 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
 
     public IGuestRuntime Runtime => _runtime;
 
-    private TimeSpan CleanupWithin => _options.Patience / 4;
+    private TimeSpan CleanupWithin => _options.CallTimeout / 4;
 
     /// <summary>Multi-mount protection holds up each volume in turn.</summary>
-    protected override TimeSpan StartTimeout => _options.StartPatience * 5;
+    protected override TimeSpan StartTimeout => _options.StartTimeout * 5;
 
     /// <summary>A reboot from inside starts a container without asking the hook.</summary>
     protected override bool StartsGuestsUnasked => true;
@@ -66,7 +66,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         var mountsWithin = hasImages ? MountsImagesWithin : MountsFoldersWithin;
         return await _background.RunAsync(order, cancel => base.StartAsync(order, cancel), WhyWaiting, cancelStart);
 
-        bool IsProvenOffPeer(MemberName node) => node != _self && _hosts.IsOver(node);
+        bool IsProvenOffPeer(MemberName node) => node != _self && _hosts.IsProvenOff(node);
 
         string? WhyWaiting(TimeSpan age)
         {
@@ -81,7 +81,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     {
         try
         {
-            if ((await CallAsync("shutdown", vm.Process.Id!, "--timeout", "7200").WaitAsync(cancel)).Done) return true;
+            if ((await CallAsync("shutdown", vm.Process.Id!, "--timeout", "7200").WaitAsync(cancel)).Succeeded) return true;
         }
         catch (Exception e) when (e is IOException or Win32Exception)
         {
@@ -90,7 +90,8 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
 
         var (id, pid) = (vm.Process.Id!, vm.Process.Pid);
         var configured = (await TryReadAsync(id, cancel))?.Value("lxc.signal.halt");
-        return _runtime.Find(id)?.Init.Pid != pid || Native.Kill(pid, HaltSignal.Named(configured) ?? HaltSignal.UsualFor(pid)) == 0;
+        return _runtime.Find(id)?.Init.Pid != pid
+            || LinuxNative.Kill(pid, ContainerHaltSignal.Named(configured) ?? ContainerHaltSignal.UsualFor(pid)) == 0;
     }
 
     /// <summary>A container counts with the memory that it uses, because its limit is no reservation.</summary>
@@ -190,7 +191,8 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         if (File.Exists($"{_options.LxcPath}/{id}/reboot")) File.Delete($"{_options.LxcPath}/{id}/reboot");
     }
 
-    protected override async Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work, TimeSpan readTimeout)
+    protected override async Task<VmActivity> CompleteAsync(
+        string id, VmActivity activity, List<ProxmoxTaskProcess> work, TimeSpan readTimeout)
     {
         var isStarting = _numbers.Managed.TryGetValue(id, out var vm) && _background.IsRunning(vm);
         return activity with { IsBusy = activity.IsBusy || await IsStillChangingAsync(id), IsStarting = isStarting };
@@ -205,7 +207,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     /// <summary>Rule 3 for containers. A check that hangs in the storage is not begun a second time.</summary>
     protected override async Task<string?> WhyLeftAsync(string id, VmFile? file, CancellationToken cancel)
     {
-        if (_leftovers.GetValueOrDefault(id) is { IsCompleted: false }) return HostStorage.Silent;
+        if (_leftovers.GetValueOrDefault(id) is { IsCompleted: false }) return HostStorage.NoAnswerMessage;
         var check = _leftovers[id] = HostStorage.OnThread(() =>
         {
             // The unit comes first: once it is at rest, nothing refills the groups, and once they are empty, nothing mounts.
@@ -213,7 +215,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
             if (why is null) _runtime.ExpectNone(id);
             return why;
         });
-        return await Task.WhenAny(check, Task.Delay(_options.Patience, cancel)) == check ? await check : HostStorage.Silent;
+        return await Task.WhenAny(check, Task.Delay(_options.CallTimeout, cancel)) == check ? await check : HostStorage.NoAnswerMessage;
     }
 
     /// <summary>Asking systemd takes processor time from the starts, so it is done far less often than the look for the init.</summary>

@@ -12,7 +12,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 /// <param name="Init">Its process 1.</param>
 /// <param name="Monitor">Its <c>lxc-start</c>; null if that had died before the container was found.</param>
 /// <param name="Ours">The order that has started it; null if somebody else has.</param>
-internal sealed record ContainerRun(ProcessStamp Init, ProcessStamp? Monitor, (VmName Vm, Epoch Epoch)? Ours)
+internal sealed record ContainerRun(ProcessIdentity Init, ProcessIdentity? Monitor, (VmName Vm, Epoch Epoch)? Ours)
 {
     /// <summary>The most memory that it was seen to use, MiB.</summary>
     internal long PeakMb { get; set; }
@@ -25,7 +25,7 @@ internal sealed record ContainerRun(ProcessStamp Init, ProcessStamp? Monitor, (V
 /// <param name="groups">The control groups.</param>
 /// <param name="numbers">Which ID is which managed guest.</param>
 /// <param name="notes">The folder of the notes.</param>
-internal sealed class ContainerRuntime(ContainerGroups groups, VmNumbers numbers, string notes) : IGuestRuntime
+internal sealed class ContainerRuntime(ContainerCgroups groups, ProxmoxVmIdMap numbers, string notes) : IGuestRuntime
 {
     private const long MemoryStepMb = 256;
 
@@ -35,7 +35,7 @@ internal sealed class ContainerRuntime(ContainerGroups groups, VmNumbers numbers
 
     public IEnumerable<ScannedGuest> Guests => _scanned.Select(one => new ScannedGuest(one.Pid, one, one.Id, DiskSet.Empty));
 
-    public List<VmProcess> Scan() => (_scanned = [.. groups.Ids.Select(Claim).OfType<VmProcess>()]).FindAll(one => !one.IsNobodys);
+    public List<VmProcess> Scan() => (_scanned = [.. groups.Ids.Select(Claim).OfType<VmProcess>()]).FindAll(one => !one.IsUnmanaged);
 
     public IGuestHandle? Open(VmProcess process) =>
         Newest(process.Id!) is { } run && run.Init.Pid == process.Pid && run.Init.Open() is { } fd
@@ -80,14 +80,14 @@ internal sealed class ContainerRuntime(ContainerGroups groups, VmNumbers numbers
     private VmProcess? Claim(string id)
     {
         if (Find(id) is not var (init, _, ours)) return null;
-        var process = new VmProcess(new(id), ours?.Epoch, init.Pid, null, []) { Driver = ProxmoxKind.Container.Driver, Id = id };
+        var process = new VmProcess(new(id), ours?.Epoch, init.Pid, null, []) { Driver = ProxmoxGuestKind.Container.Driver, Id = id };
         if ((numbers.VmOf(id, init.Pid) ?? ours?.Vm) is not { } vm || (ours is null && numbers.IsOther(id)))
-            return process with { IsNobodys = true };
+            return process with { IsUnmanaged = true };
         numbers.Learn(id, vm, init.Pid);
         return process with { Vm = vm };
     }
 
-    private (VmName, Epoch)? OrderOf(string id, ProcessStamp init)
+    private (VmName, Epoch)? OrderOf(string id, ProcessIdentity init)
     {
         lock (_noting)
         {

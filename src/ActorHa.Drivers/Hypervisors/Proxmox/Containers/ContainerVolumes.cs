@@ -11,7 +11,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 /// A container's volumes on this host. The host's kernel writes to them for as long as they are mounted in any namespace, so the block
 /// devices themselves are asked. All calls may block.
 /// </summary>
-internal sealed class ContainerVolumes(StorageSystem system, ClusterFiles files, ProxmoxOptions options)
+internal sealed class ContainerVolumes(StorageSystem system, ProxmoxClusterFiles files, ProxmoxOptions options)
 {
     private const int Exclusive = 0x80, Busy = 16;
 
@@ -48,16 +48,16 @@ internal sealed class ContainerVolumes(StorageSystem system, ClusterFiles files,
         var shared = file.Folders.Where(drive => ProxmoxDisks.IsShared(drive, storages)).Select(drive => PathOf(drive, storages));
         foreach (var folder in shared.Concat(file.SharedEntries(storages)))
         {
-            if (folder is null || FileOwner.Open(folder, out _) is not (>= 0 and var fd)) continue;
+            if (folder is null || RootSquashFileAccess.Open(folder, out _) is not (>= 0 and var fd)) continue;
             var error = SyncFileSystem(fd) == 0 ? null : Marshal.GetLastPInvokeErrorMessage();
-            _ = Native.Close(fd);
+            _ = LinuxNative.Close(fd);
             if (error is not null) return $"{folder} could not be flushed: {error}";
         }
         return null;
     }
 
     /// <summary>Null for a volume that has a path only while it is mapped, as on Ceph.</summary>
-    private static string? PathOf(Drive drive, IReadOnlyDictionary<string, ProxmoxStorage> storages)
+    private static string? PathOf(ProxmoxDrive drive, IReadOnlyDictionary<string, ProxmoxStorage> storages)
     {
         if (drive.IsPath) return drive.Volume;
         var (storage, name) = (storages.GetValueOrDefault(drive.Storage ?? ""), drive.Volume.Split(':', 2)[^1]);
@@ -76,9 +76,10 @@ internal sealed class ContainerVolumes(StorageSystem system, ClusterFiles files,
     /// <summary>A file system holds its device exclusively until it has written its last block.</summary>
     private static bool IsMounted(string device)
     {
-        var fd = Native.Open($"/dev/{device}", Native.OReadOnly | Native.OCloseOnExec | Native.ONonBlock | Exclusive, 0);
+        var fd = LinuxNative.Open(
+            $"/dev/{device}", LinuxNative.OReadOnly | LinuxNative.OCloseOnExec | LinuxNative.ONonBlock | Exclusive, 0);
         if (fd < 0) return Marshal.GetLastPInvokeError() == Busy;
-        _ = Native.Close(fd);
+        _ = LinuxNative.Close(fd);
         return false;
     }
 

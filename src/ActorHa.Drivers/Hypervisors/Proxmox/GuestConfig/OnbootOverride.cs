@@ -12,16 +12,16 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="numbers">Which VMs are managed. Nothing is changed while that is not confirmed.</param>
 /// <param name="set"><c>qm set ID --onboot</c>; null, or what is wrong.</param>
 /// <param name="log">Logs each change.</param>
-internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func<string, bool, string?> set, Action<string> log)
+internal sealed class OnbootOverride(ProxmoxClusterFiles files, ProxmoxVmIdMap numbers, Func<string, bool, string?> set, Action<string> log)
 {
     /// <summary>The VMs whose onboot a person has set while they were managed.</summary>
-    internal UndoneChanges Undone { get; } = new();
+    internal RevertedUserChanges Undone { get; } = new();
 
     /// <summary>Clears <c>onboot</c> of a managed VM on this node. Returns null, or a problem for the operator.</summary>
     internal string? Take(string id, VmName vm, VmFile file)
     {
         if (numbers.IsManaged(id) != true) return null;
-        var (note, text) = (Path.Combine(files.Notes, id), $"onboot of {vm}\n{file.Identity}\n");
+        var (note, text) = (Path.Combine(files.OnbootNotes, id), $"onboot of {vm}\n{file.Identity}\n");
         if (!file.StartsAtBoot)
         {
             // Earlier versions noted no identity.
@@ -30,10 +30,10 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
         }
 
         // Write the note first: if clearing onboot is interrupted, the next pass repeats it.
-        Directory.CreateDirectory(files.Notes);
+        Directory.CreateDirectory(files.OnbootNotes);
         File.WriteAllText(note, text);
         if (set(id, false) is { } why) return $"Proxmox starts VM {id} at boot, too, and its onboot could not be set to 0: {why}";
-        if (file.HasTag(ManagedTag.Name))
+        if (file.HasTag(ManagedGuestTag.Name))
             Undone.Note(vm, $"\"Start at boot\" was set for {vm}, and ActorHa has cleared it: the cluster starts the guest itself");
         log($"VM {id} is now managed by ActorHa as {vm}: its onboot was set to 0, and is restored when it leaves");
         return null;
@@ -41,19 +41,19 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
 
     /// <summary>The VMs whose onboot is still overridden.</summary>
     internal IEnumerable<string> Taken =>
-        Directory.Exists(files.Notes) ? Directory.GetFiles(files.Notes).Select(f => Path.GetFileName(f)) : [];
+        Directory.Exists(files.OnbootNotes) ? Directory.GetFiles(files.OnbootNotes).Select(f => Path.GetFileName(f)) : [];
 
     /// <summary>Restores <c>onboot</c> of this node's VMs that have left the cluster.</summary>
     internal void GiveBack(Func<string, bool> isOnThisNode)
     {
-        if (!Directory.Exists(files.Notes)) return;
-        foreach (var note in Directory.EnumerateFiles(files.Notes))
+        if (!Directory.Exists(files.OnbootNotes)) return;
+        foreach (var note in Directory.EnumerateFiles(files.OnbootNotes))
         {
             var id = Path.GetFileName(note);
             if (numbers.IsManaged(id) != false || !isOnThisNode(id)) continue;
             // Without an identity, a locked configuration may be that of a VM that is being created.
             if (files.Find(id) is not { } file || file is { Identity: null, Lock: not null }) continue;
-            if (ProxmoxIdentity.Differ(IdentityIn(note), file.Identity))
+            if (ProxmoxGuestIdentity.Differ(IdentityIn(note), file.Identity))
             {
                 File.Delete(note);
                 continue;

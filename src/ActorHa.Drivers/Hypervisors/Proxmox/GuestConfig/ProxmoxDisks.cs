@@ -16,7 +16,7 @@ internal static class ProxmoxDisks
 
     /// <summary>Why the VM cannot leave its node; empty where all disks that it writes to are shared.</summary>
     /// <exception cref="IOException">The cluster's files cannot be read.</exception>
-    internal static string WhyLocal(string id, VmFile file, ClusterFiles files)
+    internal static string WhyLocal(string id, VmFile file, ProxmoxClusterFiles files)
     {
         var writable = file.AllDrives.Where(d => d.IsWritable && !(d.IsMountPoint && d.IsPath)).ToList();
         var storages = files.Storages();
@@ -74,10 +74,11 @@ internal static class ProxmoxDisks
     }
 
     /// <summary>On a storage, a drive's own <c>shared=1</c> proves nothing: a replica would still be older.</summary>
-    internal static bool IsShared(Drive drive, IReadOnlyDictionary<string, ProxmoxStorage> storages) =>
+    internal static bool IsShared(ProxmoxDrive drive, IReadOnlyDictionary<string, ProxmoxStorage> storages) =>
         drive.Storage is { } name ? storages.GetValueOrDefault(name) is { IsShared: true } : drive.Value.Is("shared");
 
-    private static string Explain(string id, List<Drive> drives, IReadOnlyDictionary<string, ProxmoxStorage> storages, ClusterFiles files)
+    private static string Explain(
+        string id, List<ProxmoxDrive> drives, IReadOnlyDictionary<string, ProxmoxStorage> storages, ProxmoxClusterFiles files)
     {
         var disks = string.Join(" and ", drives.Select(d => $"{d.Label} ({d.Volume})"));
         if (drives[0].Storage is not { } name)
@@ -93,7 +94,7 @@ internal static class ProxmoxDisks
     }
 
     /// <summary>A linked clone can be written with or without its base image: <c>nas:100/base-100-disk-0.raw/101/vm-101-…</c>.</summary>
-    private static string NameOf(Drive drive)
+    private static string NameOf(ProxmoxDrive drive)
     {
         if (drive.Storage is not { } storage) return $"/{string.Join('/', drive.Volume.Split('/').Where(p => p is not ("" or ".")))}";
         var parts = drive.Volume[(storage.Length + 1)..].Split('/');

@@ -34,11 +34,11 @@ internal sealed class VmFile
     /// <summary>The node whose directory has the file.</summary>
     internal MemberName Node { get; }
 
-    internal ProxmoxKind Kind { get; init; } = ProxmoxKind.Vm;
+    internal ProxmoxGuestKind Kind { get; init; } = ProxmoxGuestKind.Vm;
 
-    /// <summary>See <see cref="ContainerTies"/>.</summary>
+    /// <summary>See <see cref="ContainerHostDependencies"/>.</summary>
     internal IEnumerable<string> Ties(IReadOnlyDictionary<string, ProxmoxStorage> storages) =>
-        _settings.Lines.Select(line => ContainerTies.Of(line, storages.Values)).OfType<string>().Distinct();
+        _settings.Lines.Select(line => ContainerHostDependencies.Of(line, storages.Values)).OfType<string>().Distinct();
 
     /// <summary>The settings that Proxmox passes to LXC unchanged. Their keys can repeat.</summary>
     internal IEnumerable<ProxmoxVmLine> RawSettings =>
@@ -52,13 +52,13 @@ internal sealed class VmFile
         MountEntries.Where(entry => entry.IsWritableFolder && entry.IsShared(storages.Values)).Select(entry => entry.Source);
 
     /// <summary>The folders of the host, or of a storage, that a container writes to.</summary>
-    internal IEnumerable<Drive> Folders => AllDrives.Where(drive => drive.IsFolder && !drive.Value.Is("ro"));
+    internal IEnumerable<ProxmoxDrive> Folders => AllDrives.Where(drive => drive.IsFolder && !drive.Value.Is("ro"));
 
     /// <summary>The kind of task that has locked the VM, perhaps on a node that has died since; null = no lock.</summary>
     internal string? Lock => Value("lock");
 
-    /// <summary>See <see cref="ProxmoxIdentity"/>.</summary>
-    internal string? Identity => ProxmoxIdentity.Of(Value);
+    /// <summary>See <see cref="ProxmoxGuestIdentity"/>.</summary>
+    internal string? Identity => ProxmoxGuestIdentity.Of(Value);
 
     /// <summary>A migration is running, or was broken off.</summary>
     internal bool IsMigrating => Lock == "migrate";
@@ -70,12 +70,12 @@ internal sealed class VmFile
     internal bool IsHibernated => HasSavedMemory && Lock == "suspended";
 
     /// <summary>The drives that it has now or gets at its next start.</summary>
-    internal IEnumerable<Drive> AllDrives =>
-        Numbered(isPending: false, Drive.Kinds)
-            .Concat(Numbered(isPending: true, Drive.Kinds)).Select(s => new Drive(s)).DistinctBy(d => d.Identity);
+    internal IEnumerable<ProxmoxDrive> AllDrives =>
+        Numbered(isPending: false, ProxmoxDrive.Kinds)
+            .Concat(Numbered(isPending: true, ProxmoxDrive.Kinds)).Select(s => new ProxmoxDrive(s)).DistinctBy(d => d.Identity);
 
     /// <summary>The drives that its next start opens.</summary>
-    internal IEnumerable<Drive> NextDrives => Next(Drive.Kinds).Select(s => new Drive(s));
+    internal IEnumerable<ProxmoxDrive> NextDrives => Next(ProxmoxDrive.Kinds).Select(s => new ProxmoxDrive(s));
 
     /// <summary>Whether the VM is a template, which is only cloned and never runs.</summary>
     internal bool IsTemplate => Value("template") == "1";

@@ -28,11 +28,11 @@ internal sealed record ReplicatedDisk(string Pool, string Name)
 /// <summary>One VM's replicated disks and replication jobs, read from the cluster file system.</summary>
 internal sealed class ReplicatedVm
 {
-    private readonly ClusterFiles _files;
+    private readonly ProxmoxClusterFiles _files;
     private readonly List<string> _unreplicated = [];
 
     /// <exception cref="IOException">The cluster's files cannot be read.</exception>
-    internal ReplicatedVm(string id, VmFile file, ClusterFiles files)
+    internal ReplicatedVm(string id, VmFile file, ProxmoxClusterFiles files)
     {
         (Id, File, _files, Home, Jobs) = (id, file, files, files.NodeOf(file.Node), files.JobsOf(id));
         var storages = files.Storages();
@@ -57,7 +57,7 @@ internal sealed class ReplicatedVm
     /// <summary>Proxmox's name of the node that has it.</summary>
     internal string Home { get; }
 
-    internal List<ProxmoxJob> Jobs { get; }
+    internal List<ProxmoxReplicationJob> Jobs { get; }
 
     /// <summary>The disks that it writes to and that a job would send.</summary>
     internal List<ReplicatedDisk> Disks { get; } = [];
@@ -76,7 +76,7 @@ internal sealed class ReplicatedVm
     internal string? Unreplicated => _unreplicated.Count == 0 ? null : string.Join("; ", _unreplicated);
 
     /// <summary>Where a job sends to; null = nowhere.</summary>
-    internal MemberName? TargetOf(ProxmoxJob job) => job.TargetFrom(Home) is { } node ? _files.MemberOf(node) : null;
+    internal MemberName? TargetOf(ProxmoxReplicationJob job) => job.TargetFrom(Home) is { } node ? _files.MemberOf(node) : null;
 
     /// <summary>Whether it has local disks, and a job would send all of them to this host.</summary>
     internal bool IsSentTo(MemberName host) => Disks.Count > 0 && Unreplicated is null && Jobs.Exists(job => TargetOf(job) == host);
@@ -89,14 +89,14 @@ internal sealed class ReplicatedVm
     internal ReplicaSnapshot? CommonSnapshot(ZfsPools zfs) => ReplicaSnapshot.NewestCommon(
         Disks.ConvertAll(disk => (disk.In(zfs)?.Snapshots ?? []).Select(SnapshotOf).OfType<ReplicaSnapshot>().ToList()));
 
-    private void Add(Drive drive, ProxmoxStorage storage)
+    private void Add(ProxmoxDrive drive, ProxmoxStorage storage)
     {
         Disks.Add(new(storage.ZfsPool!, ProxmoxVolume.NameOf(drive.Volume)) { IsSparse = storage.IsSparse, Size = SizeOf(drive) });
         if (ProxmoxVolume.WhyNotMigrated(drive.Volume) is { } why) Immovable ??= $"{drive.Label} {why}";
     }
 
     /// <summary>Proxmox writes <c>size=32G</c>, or a number of bytes.</summary>
-    private static long SizeOf(Drive drive)
+    private static long SizeOf(ProxmoxDrive drive)
     {
         const string Units = "KMGT";
         if (drive.Value["size"] is not [.., var unit] size) return 0;
@@ -106,5 +106,5 @@ internal sealed class ReplicatedVm
         return isNumber ? (long)Math.Min(number * Math.Pow(1024, Units.IndexOf(unit) + 1), 1L << 50) : 0;
     }
 
-    private ReplicaSnapshot? SnapshotOf(string name) => ProxmoxJob.SnapshotOf(Id, name);
+    private ReplicaSnapshot? SnapshotOf(string name) => ProxmoxReplicationJob.SnapshotOf(Id, name);
 }

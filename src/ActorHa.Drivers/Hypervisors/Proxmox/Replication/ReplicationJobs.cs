@@ -6,7 +6,7 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
 /// <summary>A VM's jobs. They are changed only by <c>pvesr</c>, which takes the cluster's lock on their file. All calls block.</summary>
-internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram programs, MemberName self, Action<string> log)
+internal sealed class ReplicationJobs(ProxmoxOptions options, ProxmoxProgramRunner programs, MemberName self, Action<string> log)
 {
     private readonly ConcurrentDictionary<string, string> _endedRuns = new();
 
@@ -15,7 +15,8 @@ internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram program
     {
         var file = $"{options.HostRoot}/var/lib/pve-manager/pve-replication-state.json";
         var states = vm.File.Node == self && File.Exists(file) ? File.ReadAllText(file) : "";
-        ReplicationJob? Describe(ProxmoxJob job) => vm.TargetOf(job) is not { } target ? null : new(job.Id, target, job.IsEnabled)
+        ReplicationJob? Describe(ProxmoxReplicationJob job) =>
+            vm.TargetOf(job) is not { } target ? null : new(job.Id, target, job.IsEnabled)
         {
             Failure = job.FailureOn(vm.Home, states, () => LogOf(job)),
             LastRun = job.LastRunOn(vm.Home, states),
@@ -24,10 +25,10 @@ internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram program
     }
 
     /// <summary>Null when all are disabled, else why not.</summary>
-    internal string? Disable(IEnumerable<ProxmoxJob> jobs) => Switch("disable", jobs.Where(job => job.IsEnabled));
+    internal string? Disable(IEnumerable<ProxmoxReplicationJob> jobs) => Switch("disable", jobs.Where(job => job.IsEnabled));
 
     /// <summary>Null when all are enabled, else why not. They run within a minute.</summary>
-    internal string? Enable(ReplicatedVm vm, List<ProxmoxJob> jobs)
+    internal string? Enable(ReplicatedVm vm, List<ProxmoxReplicationJob> jobs)
     {
         if ((Reverse(vm) ?? Switch("enable", jobs.Where(job => !job.IsEnabled))) is { } why) return why;
         // This fails if the run has begun already.
@@ -51,7 +52,7 @@ internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram program
     internal string? Reverse(ReplicatedVm vm) => vm.Jobs.Exists(job => job.AwaitsReversal(vm.Home)) ? Pvesr(vm.Id, "status") : null;
 
     /// <summary>The log of the last run that has ended. The next run overwrites the file, while the state still has the failure.</summary>
-    private string LogOf(ProxmoxJob job)
+    private string LogOf(ProxmoxReplicationJob job)
     {
         var file = options.HostRoot + job.Log;
         var text = File.Exists(file) ? File.ReadAllText(file) : "";
@@ -59,7 +60,7 @@ internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram program
         return _endedRuns.GetValueOrDefault(job.Id, "");
     }
 
-    private string? Switch(string command, IEnumerable<ProxmoxJob> jobs)
+    private string? Switch(string command, IEnumerable<ProxmoxReplicationJob> jobs)
     {
         foreach (var job in jobs)
         {
@@ -71,7 +72,7 @@ internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram program
 
     /// <summary>Runs <c>pvesr</c> without a timeout, because it limits its own waits for locks.</summary>
     private string? Pvesr(string id, params string[] words) =>
-        programs.RunAsync(options.Pvesr, $"{id}.pvesr", words, []).GetAwaiter().GetResult() is { Done: false } end
-            ? $"pvesr {string.Join(' ', words)}: {end.Said}"
+        programs.RunAsync(options.Pvesr, $"{id}.pvesr", words, []).GetAwaiter().GetResult() is { Succeeded: false } end
+            ? $"pvesr {string.Join(' ', words)}: {end.LastOutput}"
             : null;
 }

@@ -1,0 +1,105 @@
+using ActorHa.Agent.Quorum;
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+using VmState = ActorHa.Ports.Api.VmState;
+
+namespace ActorHa.Agent.Api;
+
+/// <summary>Says what is down or back, why, whether waiting will help, and what to type next.</summary>
+internal sealed class OutageSummaryMapper(ClusterState s, View v, ClusterReadModel readModel, StatusDto status)
+{
+    /// <summary>Null while all hosts are there, and without a quorum, when this member cannot know.</summary>
+    public SituationDto? Situation => status.Quorate && !s.IsObserving
+        ? status.Members.Where(member => member.Role == "host").Select(Of).OrderByDescending(each => each?.AreGuestsDown).FirstOrDefault()
+        : null;
+
+    private static string Count(List<string> vms, string one, string several) =>
+        vms.Count == 1 ? $"{vms[0]} {one}" : $"{vms.Count} VMs {several}";
+
+    private SituationDto? Of(MemberDto host)
+    {
+        var name = new MemberName(host.Name);
+        var outage = new HostOutage(s, v, readModel, name);
+        var lost = status.Vms.Where(vm => vm is { IsLost: true, Wanted: true } && vm.Host == host.Name).Select(vm => vm.Name).ToList();
+        if (lost.Count > 0)
+        {
+            var (outlook, command) = Outlook(name, lost);
+            var detail = $"{name} has stopped responding, with {UnprotectedGuests.List(lost)} on it. {outlook}";
+            return new(host.Name, Count(lost, "is down", "are down"), detail, command, AreGuestsDown: true);
+        }
+        if (host.FenceRequest is { } request) return new(host.Name, $"{name} is being fenced", $"{name}: {request.Detail}.", null, false);
+        if (host.Verdict == "alive") return null;
+        if (host.Off) return AfterFence(host, outage);
+        return outage.IsPlanned ? new(host.Name, $"{name} is away for planned work", "It rejoins when it has booted.", null, false) : null;
+    }
+
+    /// <summary>What will become of the VMs of a host that is not proven off.</summary>
+    private (string Outlook, string? Command) Outlook(MemberName host, List<string> lost)
+    {
+        if (s.Maintenance is not null) return ("Nothing fails over during maintenance. To end it, run:", "actorha maintenance off");
+        if (s.IsStopped) return ("The cluster is stopped. To start it, run:", "actorha cluster start");
+        if (!lost.Exists(vm => s.MayMove(new(vm)))) return ("What it had may run nowhere else, so bring it back.", null);
+        var state = s.Host(host);
+        var alarm = status.Alarms.FirstOrDefault(each => each.Subject == host.Value);
+        if (!state.IsClosed && alarm is not null) return ($"It is not being fenced: {alarm.Because}. See:", $"actorha alarm {alarm.Name}");
+        var isStuck = status.Alarms.Any(each =>
+            each.Subject == host.Value && AlarmKinds.Named(each.Name) is AlarmKind.NotProvenOff or AlarmKind.NotProtected);
+        if (!isStuck) return ("The failover begins as soon as it is known to be off. Please wait.", null);
+        if (state.Watchdog is not null && !WatchdogProtection.HasFailed(state))
+        {
+            var wait = Spans.Of(WatchdogProtection.ExpectedWait(s, host));
+            return ($"{WhyUnproven(host)} Its watchdog resets it, so the failover follows within {wait}. Please wait.", null);
+        }
+        var advice = $"It may still be running, and waiting will not help unless that changes. Disconnect {host} from power, then run";
+        return ($"{WhyUnproven(host)} {advice} on another host:", $"actorha fence confirm {host}");
+    }
+
+    private string WhyUnproven(MemberName host)
+    {
+        if (Arming.WhyNot(s, host) is { Length: > 0 } unarmed) return $"It cannot be powered off: {unarmed}.";
+        var config = s.Config.Hosts[host];
+        var plugs = config.Fencing.SelectMany(level => level.Plugs);
+        var isBmc = Bmcs.AreAllOf(s.Config, config);
+        var places = plugs.Select(plug => s.Config.Devices[plug.Device].Options.GetValueOrDefault("address") ?? (isBmc ? plug.Plug : null));
+        var at = places.Where(place => place is not (null or "-")).Distinct().ToList() is [var only] ? $" at {only}" : "";
+        // A witness does not read the power, but it checks the device.
+        var isSilent = v.IsHost ? v.Peer(host).Power == Power.Unknown : v.Protections.GetValueOrDefault(host) is { Ready: false };
+        return $"Its {(isBmc ? "BMC" : "fence device")}{at} {(isSilent ? "does not answer" : "has not confirmed that it is off")}.";
+    }
+
+    private SituationDto AfterFence(MemberDto host, HostOutage outage)
+    {
+        var failover = outage.Failover;
+        var had = (failover?.Vms ?? []).Select(start => start.Vm.Value).ToHashSet();
+        var back = status.Vms.Where(vm => vm.State == VmState.Active && had.Contains(vm.Name)).ToList();
+        var down = status.Vms.Where(vm => vm is { Wanted: true, Move: null, State: not VmState.Active }).ToList();
+        var unmanaged = (host.Unmanaged ?? []).Where(guest => guest is { Running: true, Ignored: false })
+            .Select(guest => UnprotectedGuests.NameOf(guest.Name, guest.Id)).ToList();
+        List<string> sentences = [$"{outage.Cause}."];
+        foreach (var vms in back.GroupBy(vm => vm.Host, vm => vm.Name))
+            sentences.Add($"{vms.Key} has taken over {UnprotectedGuests.List([.. vms])}.");
+        foreach (var vms in down.GroupBy(vm => vm.Reason.Length > 0 ? vm.Reason : vm.StateName, vm => vm.Name).Take(3))
+            sentences.Add($"{UnprotectedGuests.List([.. vms])}: {vms.Key}.");
+        if (unmanaged.Count > 0) sentences.Add($"Not managed, and down with the host: {UnprotectedGuests.List(unmanaged)}.");
+        var (next, command) = NextStep(new(host.Name));
+        List<string> missing = [.. down.Select(vm => vm.Name), .. unmanaged];
+        var took = failover?.Took is { } time ? $" after {time.TotalSeconds:0.0} s" : "";
+        var headline = (missing.Count, back.Count) switch
+        {
+            ( > 0, _) => Count(missing, "is down", "are down"),
+            (_, > 0) => Count(back.ConvertAll(vm => vm.Name), "is back", "are back") + took,
+            _ => $"{host.Name} is off",
+        };
+        return new(host.Name, headline, string.Join(' ', sentences.Append(next)), command, AreGuestsDown: missing.Count > 0);
+    }
+
+    private (string Sentence, string? Command) NextStep(MemberName host)
+    {
+        if (LostMembers.Of(s).Contains(host))
+            return ("The cluster was recovered without it. To replace it, run:", $"actorha member replace {host}");
+        var state = s.Host(host);
+        var isBooting = state is { Drill: not null } or { PowerOn: not null } || v.Peer(host).Power == Power.On;
+        if (isBooting || WatchdogProtection.IsAllOf(s.Config.Hosts[host])) return ($"{host} rejoins when it has booted.", null);
+        return ($"When {host} is ready to run again, switch it on:", $"actorha power on {host}");
+    }
+}

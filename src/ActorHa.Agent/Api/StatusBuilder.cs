@@ -1,0 +1,109 @@
+using System.Collections.Immutable;
+using ActorHa.Agent.Composition;
+using ActorHa.Agent.History;
+using ActorHa.Agent.Heartbeats;
+using ActorHa.Agent.Quorum;
+using ActorHa.Core;
+using ActorHa.Ports;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Api;
+
+/// <summary>Builds the answer to <c>actorha status</c> from the decision loop's state.</summary>
+/// <param name="who">This member.</param>
+/// <param name="readModel">The decision loop's published state.</param>
+/// <param name="beats">Returns the heartbeat counters.</param>
+/// <param name="alarms">Returns the active alarms.</param>
+/// <param name="history">Describes the state of the history database.</param>
+public sealed class StatusBuilder(
+    MemberIdentity who,
+    ClusterReadModel readModel,
+    Func<HeartbeatCounters> beats,
+    Func<DecisionSnapshot, IEnumerable<AlarmDto>> alarms,
+    HistoryStatusMapper? history = null)
+{
+    /// <summary>A known reason why etcd cannot be reached, such as an expired certificate; otherwise null.</summary>
+    public Func<string?> WhyNobodyAnswers { get; init; } = () => null;
+
+    /// <summary>See <see cref="AgentDrivers.WhyExcluded"/>.</summary>
+    public Func<string?> WhyExcluded { get; init; } = () => null;
+
+    /// <summary>The metrics of each member's etcd.</summary>
+    public Func<IReadOnlyDictionary<MemberName, StoreFigures>> Stores { get; init; } =
+        () => ImmutableDictionary<MemberName, StoreFigures>.Empty;
+
+    /// <summary>Whether a host says that a VM's guest is paused there.</summary>
+    public Func<MemberName, VmName, bool> IsPaused { get; init; } = (_, _) => false;
+
+    /// <summary>What the source of a migration says of its progress.</summary>
+    public Func<MemberName, VmName, int?> CopiedPercent { get; init; } = (_, _) => null;
+
+    /// <summary>The newest snapshot that a host has of a replicated VM.</summary>
+    public Func<MemberName, VmName, ReplicaSnapshot?> SnapshotOn { get; init; } = (_, _) => null;
+
+    /// <summary>Builds the current status.</summary>
+    public StatusDto Build()
+    {
+        if (readModel.Now is not { } now) return Unread();
+        var (s, v) = (now.State, now.View);
+        var waits = now.Refusals.Where(r => !r.Alarm).Select(r => new RefusalDto(r.Subject, r.Because));
+        var vms = new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.All.Select(WithPause);
+        var status = new StatusDto(
+            Cluster: s.ConfigNumber == 0 ? who.Cluster : s.Config.Name,
+            Member: who.Name.Value,
+            Role: Role,
+            Quorate: v.Quorate,
+            QuorateDetail: WhyQuorate(v),
+            Lineage: now.Head.Lineage,
+            Index: now.Head.Index,
+            ConfigNumber: s.ConfigNumber,
+            Maintenance: s.Maintenance is { } m ? new MaintenanceDto(true, readModel.EndOf(m)) : new MaintenanceDto(false),
+            Alarms: [.. alarms(now)],
+            Refusals: [.. waits, .. history?.Refusals(now.Head.Index) ?? []],
+            Members: [.. new MemberStatusMapper(s, v, readModel, Stores()).All],
+            Vms: [.. vms.Select(new ReplicationStatusMapper(s, v, SnapshotOn).Add)],
+            Beats: Beats(beats()))
+        {
+            Observing = s.IsObserving,
+            Stopped = s.IsStopped,
+            RecoveryAdvice = CouldRecover(now) ? LastHost.Advice : null,
+            ProposedSuspectAfterMs = (long?)SilenceRules.Proposal(s)?.TotalMilliseconds,
+            Links = v.Links.Paths.IsEmpty ? null : [.. v.Links.Paths.Select(path => Link(path, v.Links))],
+            GivingBack = s.Observation is { } o ? [.. s.Config.Hosts.Keys.Where(o.IsGivingBack).Select(host => host.Value)] : null,
+        };
+        return status with { Situation = new OutageSummaryMapper(s, v, readModel, status).Situation };
+    }
+
+    /// <summary>Marks a paused VM. Its state stays "active" for older clients, which show the pause through the reason.</summary>
+    private VmDto WithPause(VmDto vm)
+    {
+        if (vm is not { State: Ports.Api.VmState.Active, Host: { } host } || !IsPaused(new(host), new(vm.Name))) return vm;
+        return vm with { Paused = true, Reason = "its guest is paused" + (vm.Reason.Length > 0 ? $"; {vm.Reason}" : "") };
+    }
+
+    private static LinkDto Link(LinkPath path, LinkView links) =>
+        new(path.Link, path.Peer.Value, path.IsHeard, InUse: links.Routes.GetValueOrDefault(path.Peer, LinkConfig.Main) == path.Link);
+
+    private StatusDto Unread() =>
+        new(who.Cluster, who.Name.Value, Role, false, WhyExcluded() ?? "the journal has not been read yet",
+            0, 0, 0, new MaintenanceDto(false), [], [], [], []);
+
+    private bool CouldRecover(DecisionSnapshot now) =>
+        now is { ReadOnly: null, View: { IsHost: true, NotQuorateSince: not null, Full: false, HearsAnyone: false } }
+        && WhyExcluded() is null;
+
+    private string WhyQuorate(View v)
+    {
+        if (v.Quorate) return "a majority accepts our writes";
+        if (WhyExcluded() is { } excluded) return excluded;
+        if (v.NotQuorateSince is null) return "a majority accepts our writes, but our reads of the journal are stale";
+        if (v.Full) return "etcd is full and rejects writes";
+        var why = WhyNobodyAnswers() ?? v.VotersSay;
+        return "no recent write was accepted" + (why.Length > 0 ? $": {why}" : "");
+    }
+
+    private static BeatsDto Beats(HeartbeatCounters c) =>
+        new(c.Sent, c.Late, c.Heard, c.Refused.ToDictionary(r => r.Key.ToString(), r => r.Value));
+
+    private string Role => who.IsHost ? "host" : "witness";
+}

@@ -1,0 +1,45 @@
+using System.Text.Json;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Cli.Recovery;
+
+/// <summary>The file in a backup that says which guests ran. A backup of 0.4.0 has none.</summary>
+internal static class BackupGuestsFile
+{
+    public const string Name = "guests.json";
+
+    private const int MaxBytes = 4 << 20;
+    private static readonly JsonSerializerOptions Json = new(CliJson.Default) { WriteIndented = true, RespectNullableAnnotations = true };
+
+    public static string Print(IReadOnlyList<SavedGuestDto> guests) => JsonSerializer.Serialize(guests, Json) + "\n";
+
+    /// <summary>The guests in the file beside a cluster's configuration; null if there is no such file.</summary>
+    /// <exception cref="BadRequestException">The file is damaged.</exception>
+    public static List<SavedGuestDto>? Beside(string configuration)
+    {
+        var file = new FileInfo(Path.Combine(Path.GetDirectoryName(Path.GetFullPath(configuration))!, Name));
+        if (!file.Exists) return null;
+        if (file.Length > MaxBytes) throw new BadRequestException(Terminal.Plain($"{file} is larger than {MaxBytes >> 20} MiB"));
+        try
+        {
+            var guests = JsonSerializer.Deserialize<List<SavedGuestDto?>>(File.ReadAllText(file.FullName), Json);
+            return guests?.OfType<SavedGuestDto>().ToList();
+        }
+        catch (JsonException e)
+        {
+            throw new BadRequestException(Terminal.Plain($"{file}:{e.LineNumber + 1}: expected the guests of a backup: {e.Message}"));
+        }
+    }
+
+    /// <summary>What will become of the guests that ran.</summary>
+    public static IEnumerable<string> Describe(IReadOnlyList<SavedGuestDto> guests)
+    {
+        var ran = guests.Where(guest => guest.Running).ToLookup(guest => guest.SharedDisks);
+        if (ran[true].Any())
+            yield return "actorha protect will start the guests that ran at the time of the backup: "
+                + $"{string.Join(", ", ran[true].Select(guest => guest.Name))}.";
+        foreach (var guest in ran[false])
+            yield return $"{guest.Name} ran on {guest.Host}, on disks that are not shared. "
+                + "Start it yourself, on the host that has its newest data.";
+    }
+}

@@ -1,0 +1,38 @@
+using ActorHa.Cli.Doctor;
+using ActorHa.Ports.Api;
+using ActorHa.Setup;
+using ActorHa.Setup.Checks;
+
+namespace ActorHa.Cli.Setup;
+
+/// <summary>What <c>init</c> and <c>join</c> do or say about this machine's settings. Nothing here makes them fail.</summary>
+internal static class RemainingSetupSteps
+{
+    /// <summary>Masks systemd's sleep targets on a host, if that was chosen for the cluster or is confirmed now.</summary>
+    public static void DisableSleep(Terminal terminal, bool mayAsk)
+    {
+        var targets = SleepCheck.Unmasked(terminal.Host.At("/"));
+        if (targets.Count == 0) return;
+        if (!File.Exists(new SetupFiles(terminal.Host).DisableSleep))
+        {
+            if (!mayAsk || !terminal.InputIsTerminal) return;
+            terminal.Out.Write("A host that can sleep is not protected. Disable sleep here? [Y/n] ");
+            terminal.Out.Flush();
+            if (terminal.In.ReadLine()?.Trim().ToLowerInvariant() is not ("" or "y" or "yes")) return;
+        }
+
+        var why = terminal.Host.Run("systemctl", ["mask", .. targets]);
+        terminal.Out.WriteLine(Terminal.Plain(why is null ? $"Masked {string.Join(", ", targets)}." : $"Sleep was not disabled: {why}"));
+    }
+
+    /// <summary>Prints findings with their fixes below a heading; nothing if there are none.</summary>
+    public static void Print(Terminal terminal, string heading, IEnumerable<FindingDto> findings)
+    {
+        foreach (var (index, finding) in findings.Index())
+        {
+            if (index == 0) terminal.Out.WriteLine(Terminal.Plain(heading));
+            terminal.Out.WriteLine(Terminal.Plain($"- {finding.Problem}"));
+            DoctorCommand.PrintFix(terminal.Out, "  ", finding.Fix);
+        }
+    }
+}

@@ -1,0 +1,206 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using ActorHa.Cli.Commands;
+using ActorHa.Configuration;
+using ActorHa.Ports.Api;
+using ActorHa.Setup;
+using ActorHa.Setup.Checks;
+using ActorHa.Setup.Joining;
+
+namespace ActorHa.Cli.Setup;
+
+/// <summary>The machine that is being set up: its checks, its services, and the waits between the steps.</summary>
+internal sealed class SetupMachine(CommandContext call)
+{
+    public const string Agent = "actorha-agent", Etcd = "actorha-etcd";
+
+    /// <summary>Long enough for a Raspberry Pi with a slow SD card.</summary>
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(3);
+
+    private static readonly TimeSpan RestartsWithin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(300);
+    private static readonly Version OldestEtcd = new(3, 4);
+
+    /// <summary>Its files.</summary>
+    public SetupFiles Files { get; } = new(call.Terminal.Host);
+
+    /// <summary>Its IP addresses, without loopback and link-local ones.</summary>
+    public static IReadOnlyList<IPAddress> Addresses => [.. LocalNetwork.OfThisMachine().Own.Select(own => own.Address)];
+
+    /// <summary>Its host name, as a member would be called.</summary>
+    public static string Name => Environment.MachineName.ToLowerInvariant();
+
+    /// <summary>Whether it is a node of Proxmox VE.</summary>
+    public bool IsProxmox => Directory.Exists(call.Terminal.Host.At("/etc/pve/nodes"));
+
+    /// <summary>The member's settings.</summary>
+    /// <exception cref="SetupException">It is not a member, or its file is wrong.</exception>
+    public MemberSettings Settings()
+    {
+        RequireRoot();
+        if (!File.Exists(Files.Member)) throw new SetupException("this machine is not a member: run actorha init, or actorha join TOKEN");
+        var read = MemberSettingsReader.Load(Files.Member);
+        return read.Settings ?? throw new SetupException($"{read.Errors[0]}");
+    }
+
+    /// <exception cref="SetupException">The user is not root.</exception>
+    public static void RequireRoot()
+    {
+        if (!Environment.IsPrivilegedProcess) throw new SetupException("only root may do this: use sudo");
+    }
+
+    /// <summary>Keeps two set-up commands on one machine apart.</summary>
+    /// <exception cref="SetupException">Another one is running.</exception>
+    public IDisposable Lock()
+    {
+        RequireRoot();
+        try
+        {
+            return new FileStream(
+                call.Terminal.Host.At("/run/actorha-setup.lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        }
+        catch (IOException e)
+        {
+            throw new SetupException("another actorha init, join or member command is running on this machine: wait for it", e);
+        }
+    }
+
+    /// <summary>Everything that keeps this machine from becoming that member.</summary>
+    public IEnumerable<string> Obstacles(MemberAddress self, bool isWitness, bool hasDashboard)
+    {
+        if (Run("systemctl", "cat", $"{Agent}.service", $"{Etcd}.service") is not null)
+            yield return "the units actorha-agent and actorha-etcd are not installed under systemd: install the actorha package";
+        if (EtcdVersion() is not { } etcd || etcd < OldestEtcd) yield return "etcd 3.4 or later is missing: apt-get install etcd-server";
+        if (Run("systemctl", "is-active", "--quiet", "etcd.service") is null)
+            yield return "etcd.service is running, and needs the same ports: if nothing uses it, run systemctl mask --now etcd.service";
+        if (Directory.Exists(Files.EtcdData))
+            yield return $"{Files.EtcdData} holds the journal of an earlier cluster: move it away if that cluster is gone";
+        if (!isWitness && IsProxmox && self.Name != Name)
+            yield return $"this Proxmox VE node is called {Name}, not {self.Name}: the member must have the node's name";
+        if (!Addresses.Contains(self.Address))
+        {
+            yield return $"{self.Name} is to have the address {self.Address}, and this machine has {string.Join(", ", Addresses)}";
+            yield break;
+        }
+
+        int[] ports = [MemberAddress.EtcdPort, MemberAddress.EtcdPeerPort, MemberAddress.HeartbeatPort, MemberAddress.JoinPort];
+        foreach (var port in hasDashboard ? [.. ports, self.Dashboard.Port] : ports)
+            if (!IsFree(new(self.Address, port), SocketType.Stream))
+                yield return $"TCP port {port} is in use: ss -tlnp sport = {port} names the program";
+        if (!IsFree(new(self.Address, MemberAddress.HeartbeatPort), SocketType.Dgram))
+            yield return $"UDP port {MemberAddress.HeartbeatPort} is in use: ss -ulnp names the program";
+    }
+
+    /// <summary>The first two numbers of the installed etcd's version; null if there is none.</summary>
+    public Version? EtcdVersion()
+    {
+        var program = call.Terminal.Host.At("/usr/bin/etcd");
+        if (!File.Exists(program)) return null;
+        var output = new ProcessRunner(StepTimeout).Run(new ProcessStartInfo(program, "--version")).ReadOutput();
+        var line = output.Split('\n').FirstOrDefault(l => l.StartsWith("etcd Version:", StringComparison.Ordinal));
+        return Version.TryParse(line?.Split(':', '-')[1], out var version) ? new Version(version.Major, version.Minor) : null;
+    }
+
+    /// <summary>Runs systemctl.</summary>
+    /// <exception cref="SetupException">It has failed.</exception>
+    public void Systemctl(params string[] arguments)
+    {
+        call.Cancel.ThrowIfCancellationRequested();
+        if (Run("systemctl", arguments) is { } why) throw new SetupException($"systemctl {string.Join(' ', arguments)} has failed: {why}");
+    }
+
+    /// <summary>Null if a program succeeds, or else what it said.</summary>
+    public string? Run(string program, params string[] arguments) => call.Terminal.Host.Run(program, arguments);
+
+    /// <summary>Starts the agent, now and at every boot, and waits until it has quorum.</summary>
+    /// <exception cref="SetupException">It does not get that far.</exception>
+    public Task<StatusDto> StartAgentAsync()
+    {
+        Systemctl("enable", "--now", "--no-block", Agent);
+        return RetryAsync($"the agent does not get quorum (journalctl -u {Agent})", async () =>
+        {
+            var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
+            return status.Quorate ? status : throw new SetupException(status.QuorateDetail);
+        });
+    }
+
+    /// <summary>The agents restart after a change of the members. If this one stays away, the next step says so.</summary>
+    public async Task WaitForAgentAsync()
+    {
+        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < RestartsWithin; await Task.Delay(Poll, call.Cancel))
+        {
+            // An agent still answers for some seconds while it stops.
+            if (Run("systemctl", "is-active", "--quiet", Agent) is not null) continue;
+            try
+            {
+                if (await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel) is { Quorate: true, ConfigNumber: > 0 }) return;
+            }
+            catch (NoAnswerException)
+            {
+                // It is not back yet.
+            }
+        }
+    }
+
+    /// <summary>Issues a token, waits until the agent accepts it, and prints the command that uses it.</summary>
+    /// <exception cref="SetupException">The agent does not accept it.</exception>
+    public async Task PrintTokenAsync(MemberSettings settings, MemberAddress member, bool isWitness)
+    {
+        var token = new JoinTokenStore(Files, call.Terminal.Clock).Issue(settings.Heartbeat.Listen.Address, member, isWitness);
+        await RetryAsync($"the agent accepts no joins (journalctl -u {Agent})", () => new JoinClient(token).AskAsync(call.Cancel));
+        Print("");
+        Print($"On {member.Name} ({member.Address}), run within {JoinTokenStore.Lifetime.TotalMinutes:0} minutes:");
+        Print($"  actorha join {token.ToText()}");
+    }
+
+    /// <summary>Prints what a person must still do here. It tries the fence devices, unless their faults are known.</summary>
+    public async Task PrintRemainingAsync(MemberSettings settings, Core.ClusterConfig config, IReadOnlyList<FindingDto>? deviceFaults)
+    {
+        deviceFaults ??= await FenceDeviceTrial.RunAsync(call.Terminal.Host, config, settings.Name, settings.Secrets, call.Cancel);
+        var findings = MachineChecks.OfSetup(CheckedMachine.Of(call.Terminal.Host, settings, config));
+        RemainingSetupSteps.Print(call.Terminal, $"Left to do on {settings.Name}:", findings.Concat(deviceFaults));
+    }
+
+    /// <summary>Repeats a step until it succeeds.</summary>
+    /// <exception cref="SetupException">It still fails after the time limit.</exception>
+    public async Task<T> RetryAsync<T>(string failure, Func<Task<T>> step)
+    {
+        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, call.Cancel))
+        {
+            try
+            {
+                return await step();
+            }
+            catch (Exception e) when (e is SetupException or NoAnswerException)
+            {
+                if (Stopwatch.GetElapsedTime(began) > StepTimeout)
+                    throw new SetupException($"{failure}: {e.Message}; run the same command again to continue", e);
+            }
+        }
+    }
+
+    /// <summary>Prints a line.</summary>
+    public void Print(string line) => call.Terminal.Out.WriteLine(Terminal.Plain(line));
+
+    /// <exception cref="SetupException">There are obstacles; it has one line for each.</exception>
+    public static void Refuse(IEnumerable<string> obstacles)
+    {
+        if (obstacles.ToList() is { Count: > 0 } found) throw new SetupException(string.Join('\n', found));
+    }
+
+    internal static bool IsFree(IPEndPoint at, SocketType type)
+    {
+        try
+        {
+            // For TCP, .NET sets SO_REUSEADDR as the servers do. Connections to a lost member that are still closing then do not count.
+            using var socket = new Socket(at.AddressFamily, type, type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp);
+            socket.Bind(at);
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+}

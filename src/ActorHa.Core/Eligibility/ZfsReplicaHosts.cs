@@ -1,0 +1,174 @@
+namespace ActorHa.Core;
+
+/// <summary>Rule 25: which hosts may get a replicated VM. It starts only on its source, so any other must first become that.</summary>
+public static class ZfsReplicaHosts
+{
+    /// <summary>How long placement waits for a host to say how new its replica is.</summary>
+    private static readonly TimeSpan ReportsWithin = TimeSpan.FromSeconds(1);
+
+    /// <summary>A takeover that has failed so often in a row gives way to another replica.</summary>
+    private const int MaxFailedTakeovers = 2;
+
+    /// <summary>Whether the hosts look at a VM's replication.</summary>
+    public static bool AreFollowed(ClusterState s, VmName vm) =>
+        s.Vm(vm).Replication is not null
+        || s.Config.Vms.GetValueOrDefault(vm)?.MaxDataLoss is not null
+        || UnsentWrites.Of(s, vm) is not null;
+
+    /// <summary>The hosts to which a VM could fail over now.</summary>
+    public static IEnumerable<MemberName> ForFailover(ClusterState s, VmConfig config, VmReplication r) =>
+        Others(s, config, r).Where(host => WhyNoReplica(s, config, r, host, ReplicaUse.Failover) is null);
+
+    /// <summary>Why no replica would do for a failover now; null = one would.</summary>
+    public static string? WhyNoFailover(ClusterState s, VmConfig config, VmReplication r)
+    {
+        var reasons = Others(s, config, r).Select(host => WhyNoReplica(s, config, r, host, ReplicaUse.Failover)).Distinct().ToList();
+        return reasons.Contains(null) ? null : string.Join("; ", reasons.DefaultIfEmpty("it may run on no other host"));
+    }
+
+    /// <summary>Whether a host that is being shut down has yet to send a VM's last writes, or is receiving them.</summary>
+    public static bool IsToSend(ClusterState s, VmName vm, MemberName host)
+    {
+        if (s.Vm(vm).Replication is not { } r) return false;
+        if (r.Source != host) return r.StepOf(s, r.Source)?.Step is { Action: ReplicationAction.Send } step && step.Peer == host;
+        return r.StepOf(s, host) is not null || IsToMigrate(s, vm, r) || TargetOfLastRun(s, vm, r) is not null;
+    }
+
+    /// <summary>
+    /// The host that is to get the last writes of a stopped VM, because its source is going down and cannot migrate it; null = none.
+    /// It is tried once, since the source may be on a battery.
+    /// </summary>
+    internal static MemberName? TargetOfLastRun(ClusterState s, VmName vm, VmReplication r)
+    {
+        if (!s.IsGoingDown(r.Source) || !s.Host(r.Source).IsFit || !s.Config.Vms.TryGetValue(vm, out var config)) return null;
+        if (!config.Failover || r.CompleteIn(s) is not null || r.Takeover is not null || r.On(r.Source).Failed is not null) return null;
+        if (Presence.IsAnywhere(s, vm) || Presence.Of(s, vm, r.Source).IsThere != false || IsToMigrate(s, vm, r)) return null;
+        if (!s.AllRead(new VmReplicaCompleted(vm, null))) return null;
+        return Others(s, config, r).Where(host => WhyNoReplica(s, config, r, host, ReplicaUse.Move) is null)
+            .OrderBy(host => s.Host(host).Leaving)
+            .Cast<MemberName?>()
+            .FirstOrDefault();
+    }
+
+    /// <summary>The time of the oldest snapshot that is within a VM's bound.</summary>
+    internal static DateTimeOffset Oldest(VmConfig config, DateTimeOffset lastWrite) => lastWrite - config.MaxDataLoss.GetValueOrDefault();
+
+    /// <summary>Why a host could not get a VM's data; null = it could.</summary>
+    internal static string? WhyNot(ClusterState s, VmConfig config, VmReplication r, MemberName host)
+    {
+        if (host == r.Source) return null;
+        if (s.Host(r.Source).IsLiving)
+            return r.On(r.Source).Failed is { Step: { Action: ReplicationAction.Migrate } step } failed && step.Peer == host
+                ? $"its last replication to {host} has failed: {failed.Reason}"
+                : WhyNoReplica(s, config, r, host, ReplicaUse.Move);
+        if (r.EndIn(s)?.AcceptedOn is { } chosen) return chosen == host ? null : $"an operator has chosen the copy on {chosen}";
+        if (s.Host(r.Source).Joined == Incarnation.None || !s.Config.Hosts.ContainsKey(r.Source)) return $"{r.Source} is not proven off";
+        if (WhyNoTakeover(s, config, r, host) is { } why) return why;
+        if (r.Takeover?.Host == host || FailedTakeover(r, host) is not { } failure) return null;
+        var hasAnother = Others(s, config, r).Any(other => FailedTakeover(r, other) is null && WhyNoTakeover(s, config, r, other) is null);
+        return hasAnother ? $"{host} could not prepare its replica: {failure}" : null;
+    }
+
+    /// <summary>The source first, since it needs no migration. After its loss, the newest replica first.</summary>
+    internal static IEnumerable<MemberName> Rank(ClusterState s, VmReplication? r, IEnumerable<MemberName> hosts)
+    {
+        if (r is null) return hosts;
+        return s.Host(r.Source).IsLiving
+            ? hosts.OrderBy(host => host != r.Source)
+            : hosts.OrderByDescending(host => r.ReportOf(s, host)?.Snapshot?.TakenAt);
+    }
+
+    /// <summary>Whether placement waits a moment, because it is not yet known which of several replicas is the newest.</summary>
+    internal static bool AreReporting(ClusterState s, View v, VmName vm)
+    {
+        if (s.Vm(vm).Replication is not { } r || s.Host(r.Source).IsLiving) return false;
+        var hosts = ForFailover(s, s.Config.Vms[vm], r).ToList();
+        if (hosts.Count < 2) return false;
+        return r.EndIn(s) is not { At: not null } end
+            || (v.SinceLearned(end.Index) < ReportsWithin && hosts.Exists(host => r.On(host).Reported < end.Index));
+    }
+
+    /// <summary>Whether a running host may have a usable replica, and has not said so since its boot.</summary>
+    internal static bool IsReportDue(ClusterState s, VmName vm)
+    {
+        var config = s.Config.Vms[vm];
+        if (s.Vm(vm).Replication is not { } r || config is not { Failover: true, MaxDataLoss: not null }) return false;
+        var running = Others(s, config, r).Where(host => s.Host(host).IsLiving);
+        return running.Any(host => r.On(host).Outdated is null && r.ReportOf(s, host) is null);
+    }
+
+    /// <summary>Whether a VM is down until this host sends its data, or is proven off.</summary>
+    internal static bool WaitsFor(ClusterState s, VmName vm, MemberName host) =>
+        s.Vm(vm) is { Replication: { } r, Wanted: true } && s.PhaseOf(vm) != VmPhase.Active
+        && (r.Source == host ? !s.Host(host).Leaving : r.Takeover?.Host == host);
+
+    /// <summary>Whether a VM is down, and would start without a loss if this host were proven off.</summary>
+    internal static bool HasAllWritesOf(ClusterState s, VmName vm, MemberName host)
+    {
+        if (s.Vm(vm) is not { Replication: { } r, Wanted: true } || r.Source != host) return false;
+        return r.CompleteIn(s) is { } complete && s.Owns(complete.Host, vm);
+    }
+
+    /// <summary>Whether <c>wait-for-host</c> still gives a VM's lost source time to come back.</summary>
+    internal static bool IsSourceAwaited(ClusterState s, View v, VmName vm) =>
+        s.Vm(vm) is { Replication: { } r, Wanted: true }
+        && r.EndIn(s) is { At: not null, AcceptedOn: null, IsOrderly: false } end
+        && r.CompleteIn(s) is null
+        && v.SinceLearned(end.Index) < s.Config.Vms[vm].WaitForHost;
+
+    /// <summary>Why a VM waits for its source, with both ways out.</summary>
+    internal static string WhyWait(ClusterState s, VmName vm, VmReplication r)
+    {
+        var config = s.Config.Vms[vm];
+        var reasons = Others(s, config, r).Where(host => s.Host(host).IsLiving).Select(host => WhyNot(s, config, r, host) + LossOn(host));
+        var why = string.Concat(reasons.Where(reason => reason.Length > 0).Distinct().Select(reason => $"; {reason}"));
+        return $"waits for {r.Source}, which alone has its newest data{why}. {SilenceOf(s, r)}"
+            + $"Bring {r.Source} back to lose nothing, or {DrbdCopies.WayOut(vm, "HOST")}";
+
+        string LossOn(MemberName host) => WhyNot(s, config, r, host) is not null && r.EndIn(s) is { At: { } at } end
+            && r.On(host).Reported > end.Index && r.ReportOf(s, host)?.Snapshot is { } snapshot
+            ? $" ({host} has the writes until {Time(snapshot.TakenAt)}, and lacks at most {Spans.Rounded(snapshot.LossAt(at))})"
+            : "";
+    }
+
+    /// <summary>The loss is counted until the proof, which may come hours after the last write. An operator can tell from this.</summary>
+    private static string SilenceOf(ClusterState s, VmReplication r) => r.EndIn(s)?.Silence switch
+    {
+        { WasHeard: true } silence => $"{r.Source} was last heard at {Time(silence.Since)}. ",
+        { } silence => $"{r.Source} was last heard before {Time(silence.Since)}. ",
+        null => "",
+    };
+
+    private static string Time(DateTimeOffset time) => FormattableString.Invariant($"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
+
+    /// <summary>Whether a source that is being shut down can expect to migrate the VM.</summary>
+    private static bool IsToMigrate(ClusterState s, VmName vm, VmReplication r)
+    {
+        var state = s.Vm(vm);
+        if (!state.Wanted || s.IsStopped || r.On(r.Source).Failed?.Step.Action == ReplicationAction.Migrate) return false;
+        var open = s.Config.Hosts.Keys.Where(other => s.Host(other) is { IsFit: true, Leaving: false }).ToHashSet();
+        return s.IsOwned(vm) && !s.Owns(r.Source, vm) ? open.Contains(state.Owner!.Host) : open.Count > 0 && state.Waiting is null;
+    }
+
+    /// <summary>Why a host's replica must not replace the disks of a source that is proven off; null = it may.</summary>
+    private static string? WhyNoTakeover(ClusterState s, VmConfig config, VmReplication r, MemberName host)
+    {
+        if (r.CompleteIn(s)?.Host == host) return WhyNoReplica(s, config, r, host, ReplicaUse.Move);
+        if (r.EndIn(s) is { IsOrderly: true }) return $"{r.Source} was shut down before it had sent its last writes to {host}";
+        return WhyNoReplica(s, config, r, host, ReplicaUse.Failover);
+    }
+
+    private static string? FailedTakeover(VmReplication r, MemberName host) =>
+        r.On(host).Failed is { Step.Action: ReplicationAction.TakeOver, Count: >= MaxFailedTakeovers } failed ? failed.Reason : null;
+
+    private static IEnumerable<MemberName> Others(ClusterState s, VmConfig config, VmReplication r) =>
+        s.Config.Hosts.Keys.Where(host => host != r.Source && config.MayRunOn(host));
+
+    private static string? WhyNoReplica(ClusterState s, VmConfig config, VmReplication r, MemberName host, ReplicaUse use)
+    {
+        if (config.MaxDataLoss is null) return "it has no max-data-loss";
+        if (r.On(host).Outdated is not null) return $"the copy on {host} is outdated";
+        if (r.ReportOf(s, host) is not { } report) return $"{host} has not reported its replica";
+        return report.Use >= use ? null : report.Problem;
+    }
+}

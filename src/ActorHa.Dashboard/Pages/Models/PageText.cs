@@ -1,0 +1,73 @@
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+using VmState = ActorHa.Ports.Api.VmState;
+
+namespace ActorHa.Dashboard.Pages;
+
+/// <summary>How good something is. Its name is a class of the style sheet.</summary>
+public enum StatusTone
+{
+    /// <summary>Needs a person.</summary>
+    Bad,
+
+    /// <summary>Unusual, or changing.</summary>
+    Warn,
+
+    /// <summary>As it should be.</summary>
+    Good,
+
+    /// <summary>Off on purpose.</summary>
+    Idle,
+}
+
+/// <summary>A state in a word or two. The words carry the meaning; colour only repeats it.</summary>
+/// <param name="Text">The words.</param>
+/// <param name="Tone">How good it is.</param>
+public sealed record StatusLabel(string Text, StatusTone Tone);
+
+/// <summary>The words that several pages use.</summary>
+internal static class PageText
+{
+    public static string Class(StatusTone tone) => tone.ToString().ToLowerInvariant();
+
+    /// <summary>Removes characters that reorder or hide text.</summary>
+    public static string Plain(string? text) => PlainText.Of(text);
+
+    public static string Count(int count, string what) => $"{count} {what}{(count == 1 ? "" : "s")}";
+
+    public static string Memory(long mebibytes) => mebibytes < 1024 ? $"{mebibytes} MiB" : $"{mebibytes / 1024.0:0.#} GiB";
+
+    public static string Seconds(TimeSpan time) => time.TotalSeconds < 10 ? $"{time.TotalSeconds:0.00} s" : $"{time.TotalSeconds:0.0} s";
+
+    public static string Percent(double part, double whole) => $"{(whole > 0 ? Math.Clamp(100 * part / whole, 0, 100) : 0):0.#}%";
+
+    public static string HistoryOf(string what, string name) => $"/history?{what}={Uri.EscapeDataString(name)}";
+
+    public static string PageOf(string guest) => $"/guest?vm={Uri.EscapeDataString(guest)}";
+
+    public static string RunbookOf(string alarm) => $"/alarms/{AlarmKinds.Named(alarm).Name()}";
+
+    public static StatusLabel LabelOf(VmDto vm) => new(vm.StateName, vm switch
+    {
+        { State: VmState.Waiting or VmState.Failed } => StatusTone.Bad,
+        { State: VmState.Stopped } => StatusTone.Idle,
+        { Paused: true } or { Move.IsMigrating: true } => StatusTone.Warn,
+        { Guest.Failure: not null } => StatusTone.Bad,
+        { State: VmState.Active, Guest: null or { Answers: true } } => StatusTone.Good,
+        _ => StatusTone.Warn,
+    });
+
+    public static StatusLabel LabelOf(MemberDto member) => member switch
+    {
+        { Off: true, Verdict: not "alive" } or { Verdict: "powered-off" } => new("off", StatusTone.Bad),
+        { Closed: true } => new("being fenced", StatusTone.Bad),
+        { Verdict: "agent-silent" } => new("agent down", StatusTone.Bad),
+        { Verdict: "unknown" } => new("not heard", StatusTone.Warn),
+        { Verdict: "degraded" } => new("degraded", StatusTone.Warn),
+        { Verdict: not "alive" } => new(member.Verdict, StatusTone.Bad),
+        { Role: "host", Admitted: false } => new("not admitted", StatusTone.Warn),
+        { Leaving: true } => new("shutting down", StatusTone.Warn),
+        { Standby: not null } => new("standby", StatusTone.Warn),
+        _ => new("online", StatusTone.Good),
+    };
+}
