@@ -18,7 +18,7 @@ internal static class AgentHttpExchange
     /// <param name="agent">A fresh connection.</param>
     /// <param name="method">GET or POST.</param>
     /// <param name="path">Path and query, escaped.</param>
-    /// <param name="json">What is sent; null = nothing.</param>
+    /// <param name="json">The request body; null = none.</param>
     /// <param name="cancel">Ends the waiting.</param>
     /// <exception cref="IOException">The answer does not come, is not HTTP, or breaks off.</exception>
     public static async Task<(int Status, ReadOnlyMemory<byte> Body)> AskAsync(

@@ -265,7 +265,7 @@ public sealed class CommandLine
         return await act(new CommandContext(_terminal, agent, cancel), parsed);
     }, CancellationToken.None));
 
-    // One place where failures become exit codes.
+    // This is the only place where failures become exit codes.
     internal static async Task<int> FailAsync(Terminal terminal, Exception failure)
     {
         var (code, why) = failure switch

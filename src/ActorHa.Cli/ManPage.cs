@@ -6,7 +6,7 @@ namespace ActorHa.Cli;
 /// <summary>Writes the man page actorha(8) from the command tree, for <c>ops/package</c>.</summary>
 internal static class ManPage
 {
-    /// <summary>The only word of the command line that prints it.</summary>
+    /// <summary>The argument that prints the man page when it is given alone.</summary>
     public const string Directive = "[man]";
 
     /// <summary>Writes it in the format of man(7), and returns the exit code.</summary>

@@ -33,10 +33,10 @@ public enum ActionKind
     PowerOn,
 }
 
-/// <summary>One button.</summary>
-/// <param name="Kind">What it does.</param>
-/// <param name="Vm">A VM's name, or an unprotected guest's ID; empty if it is about none.</param>
-/// <param name="Host">The host that it is about, or a move's target; empty if there is none.</param>
+/// <summary>The action behind a dashboard button.</summary>
+/// <param name="Kind">The kind of action.</param>
+/// <param name="Vm">A VM's name, or an unprotected guest's ID; empty if the action is about none.</param>
+/// <param name="Host">The host that the action is about, or a move's target; empty if there is none.</param>
 public sealed record DashboardAction(ActionKind Kind, string Vm = "", string Host = "")
 {
     internal string Query => $"do={Kind}&vm={Uri.EscapeDataString(Vm)}&host={Uri.EscapeDataString(Host)}";

@@ -3,17 +3,17 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Dashboard;
 
-/// <summary>What the dashboard needs of the agent. All methods are called from one thread, which they may block.</summary>
+/// <summary>The dashboard's interface to the agent. All methods are called from one thread, which they may block.</summary>
 public interface IDashboardSource
 {
     /// <summary>The named users. Any thread may ask.</summary>
     IReadOnlyList<DashboardUser> Users { get; }
 
-    /// <summary>What the cluster would record for an action now, or why it would refuse.</summary>
+    /// <summary>Returns what the cluster would record for an action now, or why it would refuse.</summary>
     CommandResult Preview(DashboardAction action, string user);
 
     /// <summary>Gives the command in this user's name.</summary>
-    /// <exception cref="TimeoutException">Its outcome is not known.</exception>
+    /// <exception cref="TimeoutException">The command's outcome is not known.</exception>
     Task<CommandResult> ActAsync(DashboardAction action, string user);
 
     /// <summary>The cluster now.</summary>
@@ -24,8 +24,8 @@ public interface IDashboardSource
 }
 
 /// <summary>The cluster at one moment, as one member sees it.</summary>
-/// <param name="Status">What <c>actorha status</c> shows.</param>
-/// <param name="Forecast">What <c>actorha forecast</c> shows.</param>
+/// <param name="Status">The status that <c>actorha status</c> shows.</param>
+/// <param name="Forecast">The forecast that <c>actorha forecast</c> shows.</param>
 public sealed record DashboardSnapshot(StatusDto Status, ForecastDto Forecast)
 {
     /// <summary>The agent's version.</summary>
@@ -34,7 +34,7 @@ public sealed record DashboardSnapshot(StatusDto Status, ForecastDto Forecast)
     /// <summary>The newest failovers, newest first.</summary>
     public IReadOnlyList<PastFailover> Failovers { get; init; } = [];
 
-    /// <summary>What <c>actorha doctor</c> finds, beside the alarms.</summary>
+    /// <summary>The problems that <c>actorha doctor</c> finds, beside the alarms.</summary>
     public IReadOnlyList<FindingDto> Findings { get; init; } = [];
 
     /// <summary>The configuration in force.</summary>
@@ -54,8 +54,8 @@ public sealed record DashboardSnapshot(StatusDto Status, ForecastDto Forecast)
 }
 
 /// <summary>A fence device.</summary>
-/// <param name="Name">Its name in the configuration.</param>
-/// <param name="Kind">Its driver or fence agent.</param>
+/// <param name="Name">The device's name in the configuration.</param>
+/// <param name="Kind">The device's driver or fence agent.</param>
 /// <param name="Hosts">The hosts that it powers off.</param>
 public sealed record FenceDevice(string Name, string Kind, IReadOnlyList<string> Hosts);
 

@@ -10,8 +10,8 @@ public readonly record struct Origin(string File, int Line, int Column)
 /// <summary>One thing that is wrong with a file.</summary>
 /// <param name="Origin">Where.</param>
 /// <param name="Key">The full dotted key, or empty where there is none yet.</param>
-/// <param name="Found">What stands there.</param>
-/// <param name="Expected">What should stand there.</param>
+/// <param name="Found">The value that was found.</param>
+/// <param name="Expected">The value that was expected.</param>
 /// <param name="Why">The reason, where it is not obvious; else empty.</param>
 public sealed record HoconError(Origin Origin, string Key, string Found, string Expected, string Why = "")
 {

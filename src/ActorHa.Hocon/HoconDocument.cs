@@ -44,7 +44,7 @@ public sealed record HoconDocument(HoconObject Root, IReadOnlyList<HoconError> E
 
     /// <summary>Reads a text. Never throws for what the text says.</summary>
     /// <param name="text">The text.</param>
-    /// <param name="file">Its name, for messages, and its folder, for includes.</param>
+    /// <param name="file">The file's name, for messages, and its folder, for includes.</param>
     /// <param name="sources">The source of included files and environment variables; by default there is none.</param>
     public static HoconDocument Parse(string text, string file, HoconSources? sources = null)
     {

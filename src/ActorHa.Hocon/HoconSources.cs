@@ -73,13 +73,13 @@ public sealed record HoconSources(Func<string, string> ReadFile, Func<string, st
 
 /// <summary>A file that is no UTF-8, mostly of an older code page.</summary>
 /// <param name="line">Line of the first wrong byte.</param>
-/// <param name="column">Its column.</param>
+/// <param name="column">The wrong byte's column.</param>
 /// <param name="wrong">The byte.</param>
 public sealed class NotUtf8Exception(int line, int column, byte wrong) : IOException($"the byte {wrong:X2} at {line}:{column} is not UTF-8")
 {
     /// <summary>Line of the first wrong byte.</summary>
     public int Line => line;
 
-    /// <summary>Its column.</summary>
+    /// <summary>The wrong byte's column.</summary>
     public int Column => column;
 }

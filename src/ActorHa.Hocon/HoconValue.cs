@@ -30,9 +30,9 @@ public sealed record HoconList(Origin Origin, ImmutableArray<HoconValue> Items) 
 }
 
 /// <summary>A text, number, duration, size or boolean: which one, the reader of the key decides.</summary>
-/// <param name="Origin">Its place.</param>
+/// <param name="Origin">The value's position in its file.</param>
 /// <param name="Text">The text without quotes and escapes.</param>
-/// <param name="Quoted">It stood in quotes.</param>
+/// <param name="Quoted">The value was quoted.</param>
 /// <param name="FromVariable">Name of the environment variable that it came from, else null.</param>
 public sealed record HoconScalar(Origin Origin, string Text, bool Quoted, string? FromVariable = null) : HoconValue(Origin)
 {

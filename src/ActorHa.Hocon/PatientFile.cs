@@ -15,8 +15,8 @@ public static class PatientFile
         : $"no readable file: {failure.Message.TrimEnd('.')}";
 
     /// <summary>Opens a file for reading.</summary>
-    /// <exception cref="IOException">It cannot be read, or does not open.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be read.</exception>
+    /// <exception cref="IOException">The file cannot be read, or does not open.</exception>
+    /// <exception cref="UnauthorizedAccessException">The file may not be read.</exception>
     public static FileStream OpenRead(string path)
     {
         if (Directory.Exists(path)) throw new IOException($"{path} is a folder");

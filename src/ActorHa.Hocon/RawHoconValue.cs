@@ -18,7 +18,7 @@ internal sealed record RawReference(Origin Origin, string[] Path, bool Optional)
 internal sealed record RawLayers(Origin Origin, RawHoconValue Lower, RawHoconValue Upper) : RawHoconValue(Origin);
 
 /// <param name="KeyOrigin">Where its key stands.</param>
-/// <param name="Value">Its value.</param>
+/// <param name="Value">The field's value.</param>
 /// <param name="Plain">The field was written without a dotted key, so a repetition in the same file is probably a mistake.</param>
 internal sealed record RawField(Origin KeyOrigin, RawHoconValue Value, bool Plain = false);
 
@@ -27,7 +27,7 @@ internal sealed record RawObject(Origin Origin) : RawHoconValue(Origin)
     public OrderedDictionary<string, RawField> Fields { get; } = [];
 
     /// <summary>Adds a field; the same key again merges or replaces.</summary>
-    /// <param name="key">Its key.</param>
+    /// <param name="key">The field's key.</param>
     /// <param name="added">The field.</param>
     /// <param name="twice">Collects the keys that one file sets twice.</param>
     /// <param name="path">Computes the full key. It is called only for duplicates, because keys may be long and many.</param>

@@ -11,7 +11,7 @@ public sealed class Reader
     private readonly List<Section> _sections = [];
 
     /// <summary>Reads <paramref name="document"/>, whose own errors come first.</summary>
-    /// <param name="document">What was read.</param>
+    /// <param name="document">The parsed document.</param>
     /// <param name="defaults">Defaults with the same keys (<c>reference.conf</c>), or null.</param>
     public Reader(HoconDocument document, HoconObject? defaults = null)
     {

@@ -144,7 +144,7 @@ public sealed class Section
         _ => null,
     }) is true;
 
-    /// <summary>One of a few words.</summary>
+    /// <summary>Reads a value that must be one of the given keywords.</summary>
     public T OneOf<T>(string key, params (string Word, T Value)[] words) where T : struct =>
         Scalar(
             key,

@@ -5,10 +5,10 @@ namespace ActorHa.Hocon;
 /// <summary>Durations and sizes as people write them: a number and its unit, always both.</summary>
 public static class Units
 {
-    /// <summary>What a duration looks like, for messages.</summary>
+    /// <summary>The format of a duration, for messages.</summary>
     public const string DurationForm = "a duration with its unit (ms, s, m, h, d)";
 
-    /// <summary>What a size looks like, for messages.</summary>
+    /// <summary>The format of a size, for messages.</summary>
     public const string SizeForm = "a size with its unit (B, KB, K or KiB, MB, M or MiB, GB, G or GiB)";
 
     private static readonly Dictionary<string, long> DurationTicks = new()

@@ -43,7 +43,7 @@ public static class AllHooks
 
 /// <summary>The state of a hypervisor's hook on one host.</summary>
 /// <param name="Driver">The hypervisor.</param>
-/// <param name="IsInstalled">Its hook is on this host.</param>
+/// <param name="IsInstalled">The hypervisor's hook is on this host.</param>
 /// <param name="IsOn">The hook guards every managed VM.</param>
 /// <param name="Vms">Managed VMs that it knows of.</param>
 /// <param name="Detail">The reason why the hook is not active; empty if it is.</param>
@@ -61,5 +61,5 @@ public sealed record HookState(string Driver, bool IsInstalled, bool IsOn, int V
 
 /// <summary>The result of installing or removing a hook.</summary>
 /// <param name="Done">A line for each completed step.</param>
-/// <param name="Trouble">What could not be done, and what to do about it.</param>
+/// <param name="Trouble">The steps that failed, each with its fix.</param>
 public sealed record HookReport(IReadOnlyList<string> Done, IReadOnlyList<string> Trouble);

@@ -3,7 +3,7 @@ namespace ActorHa.Hooks;
 /// <summary>A VM that the cluster manages, as a hypervisor knows it.</summary>
 /// <param name="Driver">The hypervisor.</param>
 /// <param name="Id">The VM's name, UUID or number in the hypervisor.</param>
-/// <param name="Vm">Its name in the cluster.</param>
+/// <param name="Vm">The VM's name in the cluster.</param>
 /// <param name="Owner">The host that runs the VM; empty if none does.</param>
 /// <param name="Here">This host.</param>
 public sealed record ManagedVm(string Driver, string Id, string Vm, string Owner, string Here)

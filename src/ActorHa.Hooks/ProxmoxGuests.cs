@@ -34,8 +34,8 @@ internal sealed class ProxmoxGuests(string cluster)
     }
 
     /// <summary>
-    /// What a guest has in common with its clones; null = nothing is known. For a VM that is <c>meta</c>, with its creation time. A
-    /// container has no such setting, so all that a clone copies stands in for it.
+    /// The data that a guest has in common with its clones; null = nothing is known. For a VM that is <c>meta</c>, with its creation time.
+    /// A container has no such setting, so all the settings that a clone copies are used instead.
     /// </summary>
     public string? OriginOf(string id)
     {

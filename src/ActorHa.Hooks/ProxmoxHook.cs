@@ -149,7 +149,7 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
         return WriteNote(AllNoted, "");
     }
 
-    /// <summary>What a VM named before our script: empty = nothing, null = not noted.</summary>
+    /// <summary>The hook script that a VM named before our script: empty = nothing, null = not noted.</summary>
     private string? NoteOf(string vm)
     {
         var note = HookFileAccess.Read(Path.Combine(_earlier, vm))?.Split('\n') ?? [];

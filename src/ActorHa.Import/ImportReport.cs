@@ -3,7 +3,7 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Import;
 
-/// <summary>What the import has done with an item of a source file.</summary>
+/// <summary>The outcome of importing an item of a source file.</summary>
 internal enum ImportFindingKind
 {
     /// <summary>The item was imported with the same meaning.</summary>

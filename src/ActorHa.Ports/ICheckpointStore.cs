@@ -12,8 +12,8 @@ public interface ICheckpointStore
     /// <param name="head">The checkpoint's entry.</param>
     /// <param name="state">The serialised state after that entry.</param>
     /// <param name="keepFrom">The index of the oldest entry that is kept.</param>
-    /// <param name="cancel">Ends it between two writes.</param>
-    /// <exception cref="JournalUnavailableException">It was not finished.</exception>
+    /// <param name="cancel">Ends the operation between two writes.</param>
+    /// <exception cref="JournalUnavailableException">The operation was not finished.</exception>
     Task StoreAsync(JournalHead head, ReadOnlyMemory<byte> state, long keepFrom, CancellationToken cancel);
 
     /// <summary>The oldest complete checkpoint whose index is at least <paramref name="first"/>. A damaged one has no state.</summary>

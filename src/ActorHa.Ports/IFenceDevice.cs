@@ -9,12 +9,12 @@ namespace ActorHa.Ports;
 /// </summary>
 public interface IFenceDevice : IAsyncDisposable
 {
-    /// <summary>For people: <c>modular-server 192.0.2.2 blade 1</c>.</summary>
+    /// <summary>The display name, such as <c>modular-server 192.0.2.2 blade 1</c>.</summary>
     string Name { get; }
 
     /// <summary>Says which machine, in which boot, is behind the plug. It is called whenever the journal has changed.</summary>
-    /// <param name="hardware">What tells that machine from the other hosts; null = not known.</param>
-    /// <param name="boot">Its newest boot.</param>
+    /// <param name="hardware">The hardware identity that tells that machine from the other hosts; null = not known.</param>
+    /// <param name="boot">The machine's newest boot.</param>
     void Expect(HostHardware? hardware, Incarnation boot)
     {
     }
@@ -37,7 +37,7 @@ public interface IFenceDevice : IAsyncDisposable
 
     /// <summary>Checks without switching whether fencing would work and hits the right host.</summary>
     /// <param name="hostMacs">The host's own network addresses, lower case with colons.</param>
-    /// <param name="patience">Bound of the whole check.</param>
+    /// <param name="patience">The timeout of the whole check.</param>
     /// <param name="cancel">Cancels the call.</param>
     Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel);
 
@@ -51,8 +51,8 @@ public interface IFenceDevice : IAsyncDisposable
 /// <summary>Limits the time in which power-off commands can take effect. Its content depends on the driver.</summary>
 public abstract record SwitchStamp;
 
-/// <summary>Answer to a switching order.</summary>
-/// <param name="Result">What is known.</param>
+/// <summary>A fence device's response to a power command.</summary>
+/// <param name="Result">The command's outcome.</param>
 /// <param name="Detail">For the operator.</param>
 public sealed record SwitchAnswer(SwitchResult Result, string Detail);
 
@@ -67,7 +67,7 @@ public enum SwitchResult
     /// </summary>
     Refused,
 
-    /// <summary>No answer: it may still take effect.</summary>
+    /// <summary>No answer: the command may still take effect.</summary>
     Unanswered,
 
     /// <summary>The command was never sent (no route, or no stamp).</summary>
@@ -77,7 +77,7 @@ public enum SwitchResult
 /// <summary>Whether fencing would work.</summary>
 /// <param name="Ready">Fencing would work.</param>
 /// <param name="Detail">Why, or why not.</param>
-/// <param name="RoundTrip">Duration of the power question.</param>
+/// <param name="RoundTrip">The duration of the power state query.</param>
 /// <param name="Wrong">Positively wrong: the plug is another host's. Fencing is then disarmed, not only unproven.</param>
 public sealed record ProtectionCheck(bool Ready, string Detail, TimeSpan RoundTrip, bool Wrong = false)
 {

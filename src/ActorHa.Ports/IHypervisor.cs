@@ -4,8 +4,8 @@ using System.Threading.Channels;
 namespace ActorHa.Ports;
 
 /// <summary>
-/// Starts, finds, watches and stops VM processes on this host. Every order carries the epoch, every answer and notice
-/// repeats it. Processes live outside the agent's control group: they survive the agent.
+/// Starts, finds, watches and stops VM processes on this host. Every command carries the epoch, and every response and event
+/// repeats it. Processes run outside the agent's control group: they survive the agent.
 /// </summary>
 public interface IHypervisor : IAsyncDisposable
 {
@@ -38,7 +38,7 @@ public interface IHypervisor : IAsyncDisposable
 /// <summary>A hypervisor that must know the cluster's VMs to tell them from others: some name them by a number of their own.</summary>
 public interface IKnowsVms
 {
-    /// <summary>The VMs that the cluster manages: at the start, before any search, and with each change.</summary>
+    /// <summary>Tells the driver which VMs the cluster manages. Called at startup, before any scan, and after each change.</summary>
     void Know(IReadOnlyDictionary<VmName, VmDefinition> managed);
 
     /// <summary>
@@ -77,9 +77,9 @@ public interface IDescribesVms
     Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel);
 }
 
-/// <summary>How a VM is made.</summary>
-/// <param name="Driver">Which hypervisor makes it.</param>
-/// <param name="Text">The driver's own text.</param>
+/// <summary>A VM's definition for its hypervisor.</summary>
+/// <param name="Driver">The driver that runs the VM.</param>
+/// <param name="Text">The definition, in the driver's format.</param>
 public sealed record VmDefinition(string Driver, string Text)
 {
     /// <summary>
@@ -88,26 +88,26 @@ public sealed record VmDefinition(string Driver, string Text)
     /// </summary>
     public string? Identity { get; init; }
 
-    /// <summary>What its hypervisor calls it on a host that does not have it yet; null = it must have the VM's name everywhere.</summary>
+    /// <summary>The guest's name on a host that does not have it yet; null = it must have the VM's name everywhere.</summary>
     public string? Name { get; init; }
 }
 
 /// <summary>A running VM process.</summary>
-/// <param name="Vm">Its name.</param>
+/// <param name="Vm">The VM's name.</param>
 /// <param name="Epoch">The epoch that it was started with; null when it was not started by us.</param>
 /// <param name="Pid">Process id.</param>
 public sealed record FoundVm(VmName Vm, Epoch? Epoch, int Pid);
 
 /// <summary>Order to start a VM.</summary>
-/// <param name="Vm">Its name.</param>
+/// <param name="Vm">The VM's name.</param>
 /// <param name="Epoch">Number of the ownership.</param>
 /// <param name="Definition">The driver's own text (QEMU: a JSON array of arguments).</param>
 public sealed record StartOrder(VmName Vm, Epoch Epoch, string Definition)
 {
-    /// <summary>Which hypervisor makes it.</summary>
+    /// <summary>The driver that runs the VM.</summary>
     public string Driver { get; init; } = "qemu";
 
-    /// <summary>What <see cref="LiveDisks.Records"/> last said of this VM, on whichever host: to be restored after the start.</summary>
+    /// <summary>The VM's latest <see cref="LiveDisks.Records"/> from any host, to be restored after the start.</summary>
     public string Records { get; init; } = "";
 
     /// <summary>
@@ -139,14 +139,14 @@ public sealed record StartAnswer(VmName Vm, Epoch Epoch, bool Started, int Pid, 
 /// <summary>Answer to a stop. <see cref="Drained"/>: the process is gone and no start order can still take effect.</summary>
 public sealed record StopAnswer(VmName Vm, bool Drained, string Detail)
 {
-    /// <summary>Its process may have ended by a migration: all hosts search for it before it is started again.</summary>
+    /// <summary>The VM's process may have ended by a migration: all hosts search for it before it is started again.</summary>
     public bool MayHaveMoved { get; init; }
 
     /// <summary>See <see cref="VmNotice.WasMigrated"/>.</summary>
     public bool WasMigrated { get; init; }
 }
 
-/// <summary>Something happened to a VM process.</summary>
+/// <summary>An event of a VM process or its guest.</summary>
 public sealed record VmNotice(VmName Vm, Epoch? Epoch, int Pid, VmNoticeKind Kind, string Detail)
 {
     /// <summary>The process may have ended by a migration. All hosts search for the VM before it is started again.</summary>
@@ -166,7 +166,7 @@ public sealed record VmNotice(VmName Vm, Epoch? Epoch, int Pid, VmNoticeKind Kin
     public bool IsIoError { get; init; }
 }
 
-/// <summary>Kinds of notices.</summary>
+/// <summary>The kinds of VM events.</summary>
 public enum VmNoticeKind
 {
     /// <summary>The process ended without our order and not by the guest's own shutdown.</summary>
@@ -181,13 +181,13 @@ public enum VmNoticeKind
     /// <summary>The guest met an I/O error; the process is paused or running.</summary>
     IoError,
 
-    /// <summary>The hypervisor has stopped the guest by itself: its process lives, and does nothing.</summary>
+    /// <summary>The hypervisor has stopped the guest by itself: its process exists, but does nothing.</summary>
     Stopped,
 
     /// <summary>A paused guest runs again.</summary>
     Resumed,
 
-    /// <summary>What <see cref="IFollowsDisks.DisksOf"/> answers has changed.</summary>
+    /// <summary>The result of <see cref="IFollowsDisks.DisksOf"/> has changed.</summary>
     DisksChanged,
 
     /// <summary>A person or a tool has paused the guest, usually for a moment. <see cref="Resumed"/> follows when it continues.</summary>

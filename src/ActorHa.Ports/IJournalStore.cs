@@ -8,7 +8,7 @@ namespace ActorHa.Ports;
 public interface IJournalStore : IAsyncDisposable
 {
     /// <summary>
-    /// One append: <i>if head is <paramref name="expected"/> and journal/&lt;next.Index&gt; does not exist, put both</i>.
+    /// Attempts one append: <i>if head is <paramref name="expected"/> and journal/&lt;next.Index&gt; does not exist, put both</i>.
     /// Repeats the identical attempt round the members until <paramref name="patience"/> is over.
     /// </summary>
     /// <param name="expected">The head decided on; <see cref="JournalHead.Empty"/> = the key must not exist.</param>
@@ -25,7 +25,8 @@ public interface IJournalStore : IAsyncDisposable
     Task<JournalTail> ReadAsync(long after, TimeSpan patience, CancellationToken cancel);
 
     /// <summary>
-    /// Writes the member's own small key outside the journal: shows that a majority still accepts writes, and on which head.
+    /// Sends a quorum probe ("pulse"): writes the member's own key outside the journal, to learn whether a majority still accepts writes,
+    /// and what the journal's head is.
     /// </summary>
     Task<PulseOutcome> PulseAsync(MemberName member, ReadOnlyMemory<byte> payload, TimeSpan patience, CancellationToken cancel);
 
@@ -49,7 +50,7 @@ public sealed record AppendConflict(JournalHead? Head) : AppendOutcome;
 /// <summary>The outcome is unknown. The entry may be in the journal, or may still arrive until the head changes.</summary>
 public sealed record AppendUnknown(string Why) : AppendOutcome
 {
-    /// <summary>The store is full, and takes no writes at all.</summary>
+    /// <summary>The store is full, and accepts no writes at all.</summary>
     public bool Full { get; init; }
 }
 
@@ -60,15 +61,15 @@ public sealed record JournalTail(JournalHead? Head, IReadOnlyList<StoredEntry> E
 public sealed record StoredEntry(long Index, ReadOnlyMemory<byte> Bytes);
 
 /// <summary>The outcome of a quorum probe.</summary>
-/// <param name="Accepted">A majority took the write.</param>
+/// <param name="Accepted">A majority accepted the write.</param>
 /// <param name="Detail">Member that answered, or the fault.</param>
 /// <param name="Head">Head as the very transaction of the write saw it; null = unknown, or no entry yet.</param>
 public sealed record PulseOutcome(bool Accepted, string Detail, JournalHead? Head = null)
 {
-    /// <summary>The newest pulse under each name, as that transaction saw them; empty = unknown.</summary>
+    /// <summary>Each member's newest quorum probe, as this probe's transaction saw it; empty = unknown.</summary>
     public IReadOnlyDictionary<MemberName, ReadOnlyMemory<byte>> Pulses { get; init; } = new Dictionary<MemberName, ReadOnlyMemory<byte>>();
 
-    /// <summary>It was refused because the store is full: it takes no writes from anybody.</summary>
+    /// <summary>The probe was refused because the store is full and accepts no writes.</summary>
     public bool Full { get; init; }
 }
 

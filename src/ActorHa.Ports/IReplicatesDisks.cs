@@ -6,9 +6,9 @@ namespace ActorHa.Ports;
 public interface IReplicatesDisks
 {
     /// <summary>Looks at a VM's jobs and at this host's copy of its disks, wherever it runs, and changes nothing.</summary>
-    /// <exception cref="IOException">They are not known.</exception>
+    /// <exception cref="IOException">The replication state cannot be read.</exception>
     Task<ReplicationFacts> LookAtReplicationAsync(VmName vm, VmDefinition definition, CancellationToken cancel);
 
-    /// <summary>Carries out a step, after whatever an earlier step or agent has left running. A failure is an answer.</summary>
+    /// <summary>Carries out a step, after whatever an earlier step or agent has left running. A failure is returned.</summary>
     Task<ReplicationAnswer> ReplicateAsync(VmName vm, ReplicationOrder order, CancellationToken cancel);
 }

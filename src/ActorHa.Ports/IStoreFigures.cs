@@ -19,18 +19,18 @@ public interface IStoreFigures
     IReadOnlyDictionary<MemberName, CertificateTerm> Certificates => ImmutableDictionary<MemberName, CertificateTerm>.Empty;
 }
 
-/// <summary>Figures of one member of the store.</summary>
-/// <param name="Version">Its version.</param>
-/// <param name="Leads">It leads the others.</param>
-/// <param name="Sync">How long its disk took to sync a write, on the average of the last minute.</param>
-/// <param name="SlowSync">99 of 100 syncs were not slower than this.</param>
-/// <param name="Bytes">Size of its database.</param>
+/// <summary>The metrics of one etcd member.</summary>
+/// <param name="Version">The member's version.</param>
+/// <param name="Leads">Whether the member is etcd's leader.</param>
+/// <param name="Sync">How long the member's disk took to sync a write, on the average of the last minute.</param>
+/// <param name="SlowSync">The 99th percentile of the sync time.</param>
+/// <param name="Bytes">Size of the member's database.</param>
 public sealed record StoreFigures(string Version, bool Leads, TimeSpan Sync, TimeSpan SlowSync, long Bytes)
 {
-    /// <summary>How large its database may become; 0 = not known.</summary>
+    /// <summary>How large the member's database may become; 0 = not known.</summary>
     public long Quota { get; init; }
 
-    /// <summary>How much of its database is in use; 0 = not known. The rest comes back by defragmenting.</summary>
+    /// <summary>How much of the member's database is in use; 0 = not known. The rest comes back by defragmenting.</summary>
     public long Used { get; init; }
 }
 

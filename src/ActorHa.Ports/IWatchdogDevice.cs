@@ -11,7 +11,7 @@ public interface IWatchdogDevice : IDisposable
     WatchdogFacts Look();
 
     /// <summary>Opens the device. <b>Starts or restarts the timer.</b></summary>
-    /// <exception cref="WatchdogException">It is held by another, or is no watchdog.</exception>
+    /// <exception cref="WatchdogException">The device is held by another process, or is not a watchdog.</exception>
     WatchdogFacts Open();
 
     /// <summary>Timeout of the open device.</summary>
@@ -22,11 +22,11 @@ public interface IWatchdogDevice : IDisposable
     /// <exception cref="WatchdogException">The device refuses.</exception>
     void SetTimeout(TimeSpan timeout);
 
-    /// <summary>Clears its <see cref="WatchdogFacts.Pretimeout"/>; false if it keeps one. <b>May restart the timer.</b></summary>
+    /// <summary>Clears the device's <see cref="WatchdogFacts.Pretimeout"/>; false if it keeps one. <b>May restart the timer.</b></summary>
     bool ClearPretimeout() => false;
 
     /// <summary><b>Restarts the timer.</b></summary>
-    /// <exception cref="WatchdogException">The device no longer takes it.</exception>
+    /// <exception cref="WatchdogException">The device refuses the keep-alive.</exception>
     void Feed();
 
     /// <summary>Switches the timer off and closes the device; false when it cannot be switched off: then it stays open and runs.</summary>
@@ -34,21 +34,21 @@ public interface IWatchdogDevice : IDisposable
 }
 
 /// <summary>The properties of a watchdog device.</summary>
-/// <param name="Identity">Its driver's name for it; <c>Software Watchdog</c> is the kernel's own.</param>
-/// <param name="Nowayout">It cannot be switched off once it runs.</param>
-/// <param name="MagicClose">It runs on when it is closed without the letter V; null = not known before it is open.</param>
+/// <param name="Identity">The name that the driver reports; <c>Software Watchdog</c> is the kernel's own.</param>
+/// <param name="Nowayout">The timer cannot be switched off once it runs.</param>
+/// <param name="MagicClose">The timer runs on when it is closed without the letter V; null = not known before it is open.</param>
 /// <param name="Running">The timer runs: somebody opened it, and it was not switched off since.</param>
 public sealed record WatchdogFacts(string Identity, bool Nowayout, bool? MagicClose, bool Running)
 {
     /// <summary>
-    /// The kernel switches it off at a reboot, whatever <paramref name="Nowayout"/> says: a host that hangs there stays hung.
+    /// The kernel switches the timer off at a reboot, whatever <paramref name="Nowayout"/> says: a host that hangs there stays hung.
     /// </summary>
     public bool StopsAtReboot { get; init; }
 
-    /// <summary>So long before its timeout it interrupts the kernel, which may then panic.</summary>
+    /// <summary>How long before the timeout the device interrupts the kernel, which may then panic.</summary>
     public TimeSpan Pretimeout { get; init; }
 
-    /// <summary>It raises an alarm, and resets nothing.</summary>
+    /// <summary>The device raises an alarm, and resets nothing.</summary>
     public bool IsAlarmOnly { get; init; }
 }
 

@@ -13,7 +13,7 @@ namespace ActorHa.Setup;
 /// <param name="Name">Empty until it has started once.</param>
 /// <param name="PeerUrl">Where the other members reach it.</param>
 /// <param name="ClientUrl">Where clients reach it; null until it has started once.</param>
-/// <param name="IsLearner">It has no vote yet.</param>
+/// <param name="IsLearner">The member has no vote yet.</param>
 public sealed record EtcdMember(string Id, string Name, string PeerUrl, string? ClientUrl, bool IsLearner);
 
 /// <summary>Reads and changes etcd's membership through its JSON gateway, which the command line can use without gRPC.</summary>

@@ -13,7 +13,7 @@ public sealed record MemberAddress(string Name, string Heartbeat, string? Etcd)
     /// <summary>The ports of a member that was set up by <c>init</c> or <c>join</c>.</summary>
     public const int HeartbeatPort = 7411, JoinPort = 7412, EtcdPort = 2379, EtcdPeerPort = 2380;
 
-    /// <summary>Its IP address.</summary>
+    /// <summary>The member's IP address.</summary>
     [JsonIgnore]
     public IPAddress Address => IPEndPoint.Parse(Heartbeat).Address;
 

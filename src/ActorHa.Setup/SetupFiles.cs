@@ -10,7 +10,7 @@ namespace ActorHa.Setup;
 /// <summary>All that a machine needs to become a member.</summary>
 /// <param name="Cluster">The cluster's name.</param>
 /// <param name="Self">The new member.</param>
-/// <param name="IsWitness">It runs no VMs.</param>
+/// <param name="IsWitness">The member runs no VMs.</param>
 /// <param name="Peers">The other members.</param>
 /// <param name="Authority">The CA. Its key is empty for a member that may not have it.</param>
 /// <param name="HeartbeatKey">In hexadecimal.</param>
@@ -151,7 +151,7 @@ public sealed class SetupFiles(LocalMachine host)
     }
 
     /// <summary>Where a password is kept.</summary>
-    /// <exception cref="SetupException">That is not the name of a secret.</exception>
+    /// <exception cref="SetupException">The argument is not the name of a secret.</exception>
     public string PasswordFile(string name) =>
         name.EndsWith("-password", StringComparison.Ordinal) && name.All(c => char.IsAsciiLetterOrDigit(c) || c == '-')
             ? host.At(DeviceSecrets.FileOf(name))

@@ -19,8 +19,8 @@ public enum SnmpVersion
 public sealed class Community
 {
     /// <param name="version"><see cref="SnmpVersion.V1"/> or <see cref="SnmpVersion.V2c"/>.</param>
-    /// <param name="name">The word, at most 255 octets of UTF-8.</param>
-    /// <exception cref="ArgumentException">Another version, or a word that is too long.</exception>
+    /// <param name="name">The community string, at most 255 octets of UTF-8.</param>
+    /// <exception cref="ArgumentException">Another version, or a community string that is too long.</exception>
     public Community(SnmpVersion version, string name)
     {
         if (version is not (SnmpVersion.V1 or SnmpVersion.V2c))

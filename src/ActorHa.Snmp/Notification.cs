@@ -1,7 +1,7 @@
 namespace ActorHa.Snmp;
 
 /// <summary>
-/// What a trap or an inform says. An SNMPv1 trap is told as version 2 would have it (RFC 3584 section 3.1).
+/// The content of a trap or an inform. An SNMPv1 trap is converted to the form of version 2 (RFC 3584 section 3.1).
 /// </summary>
 /// <param name="Trap">Which event: snmpTrapOID.</param>
 /// <param name="UpTime">Hundredths of a second since the sender's start: sysUpTime.</param>

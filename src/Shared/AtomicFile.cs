@@ -12,7 +12,7 @@ internal static class AtomicFile
     /// <param name="durable">
     /// Flush before the rename. After a power loss, some file systems otherwise have the new name without its content.
     /// </param>
-    /// <param name="mode">Its permissions, whatever the umask; null leaves them to the umask.</param>
+    /// <param name="mode">The file's permissions, whatever the umask; null leaves them to the umask.</param>
     /// <param name="temporary">Where it is written first, on the same file system; by default beside it.</param>
     public static void Write(string path, string text, bool durable, UnixFileMode? mode = null, string? temporary = null)
     {

@@ -20,7 +20,7 @@ public sealed record SubscribeSupervisor(VmName Vm, IActorRef Supervisor) : Host
 /// <summary>A scan has found these VM processes.</summary>
 public sealed record ScanCompleted(IReadOnlyList<FoundVm> Vms, Instant Asked) : HostWatcherMessage
 {
-    /// <summary>What the hypervisor was doing to each VM just before the scan.</summary>
+    /// <summary>The hypervisor's activity for each VM just before the scan.</summary>
     public IReadOnlyDictionary<VmName, VmActivity> Activities { get; init; } = ImmutableDictionary<VmName, VmActivity>.Empty;
 
     /// <summary>All guests of this host; null = not known.</summary>

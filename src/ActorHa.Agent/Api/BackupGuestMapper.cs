@@ -6,7 +6,7 @@ namespace ActorHa.Agent.Api;
 /// <summary>Converts between the cluster's state and the guests in a backup.</summary>
 public static class BackupGuestMapper
 {
-    /// <summary>What a backup keeps.</summary>
+    /// <summary>The guest states that a backup keeps.</summary>
     public static List<SavedGuestDto> Of(ClusterState s) =>
     [
         .. s.Config.Vms.Keys.Select(vm => new SavedGuestDto
@@ -20,7 +20,7 @@ public static class BackupGuestMapper
         }),
     ];
 
-    /// <summary>What a rebuilt cluster records. A guest that is found running is adopted in any case.</summary>
+    /// <summary>The event that a rebuilt cluster records. A guest that is found running is adopted in any case.</summary>
     public static VmRestoredFromBackup Restore(SavedGuestDto guest) => new(
         new VmName(guest.Name),
         Starts: guest.Running && guest.SharedDisks,

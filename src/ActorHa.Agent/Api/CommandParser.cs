@@ -58,7 +58,7 @@ public sealed class CommandParser
     public IEnumerable<(string Path, Type Body)> Routes => _routes.Select(route => (route.Key, route.Value.Body));
 
     /// <summary>Parses a command that another member has forwarded.</summary>
-    /// <exception cref="FormatException">It is not valid; the message says why.</exception>
+    /// <exception cref="FormatException">The command is not valid; the message says why.</exception>
     public Command Parse(string path, string json)
     {
         try

@@ -10,7 +10,7 @@ internal static class CommandPreview
     /// <summary>The answer to any preview before the decision loop has published a state.</summary>
     public static readonly CommandResult JournalNotRead = new(false, "the journal has not been read yet");
 
-    /// <summary>What the cluster would answer now. A command that would change nothing counts as accepted.</summary>
+    /// <summary>The result that the command would have now. A command that would change nothing counts as accepted.</summary>
     public static CommandResult Of(ClusterReadModel readModel, Command command)
     {
         if (readModel.Now is not { State: var state, View: var view }) return JournalNotRead;

@@ -33,7 +33,7 @@ internal sealed class OutageSummaryMapper(ClusterState s, View v, ClusterReadMod
         return outage.IsPlanned ? new(host.Name, $"{name} is away for planned work", "It rejoins when it has booted.", null, false) : null;
     }
 
-    /// <summary>What will become of the VMs of a host that is not proven off.</summary>
+    /// <summary>Describes what will become of the VMs of a host that is not proven off.</summary>
     private (string Outlook, string? Command) Outlook(MemberName host, List<string> lost)
     {
         if (s.Maintenance is not null) return ("Nothing fails over during maintenance. To end it, run:", "actorha maintenance off");

@@ -14,7 +14,7 @@ internal static class RequestBody
     private const int MaxBytes = 1 << 20;
 
     /// <summary>Reads the whole body into memory.</summary>
-    /// <exception cref="BadHttpRequestException">It is too large, or broken.</exception>
+    /// <exception cref="BadHttpRequestException">The body is too large, or broken.</exception>
     public static async Task<Stream> ReadAsync(Stream body)
     {
         var (kept, piece) = (new MemoryStream(), new byte[4096]);

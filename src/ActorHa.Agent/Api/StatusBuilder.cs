@@ -35,7 +35,7 @@ public sealed class StatusBuilder(
     /// <summary>Whether a host says that a VM's guest is paused there.</summary>
     public Func<MemberName, VmName, bool> IsPaused { get; init; } = (_, _) => false;
 
-    /// <summary>What the source of a migration says of its progress.</summary>
+    /// <summary>Returns a migration's progress, as its source host reports it.</summary>
     public Func<MemberName, VmName, int?> CopiedPercent { get; init; } = (_, _) => null;
 
     /// <summary>The newest snapshot that a host has of a replicated VM.</summary>

@@ -15,7 +15,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
 {
     private readonly Dictionary<VmName, string> _ifLost = s.Config.Hosts.Keys.SelectMany(h => Foresight.IfLost(s, v, h)).ToDictionary();
 
-    /// <summary>What the source of a migration says of its progress.</summary>
+    /// <summary>Returns a migration's progress, as its source host reports it.</summary>
     public Func<MemberName, VmName, int?> CopiedPercent { get; init; } = (_, _) => null;
 
     /// <summary>The status of every configured VM.</summary>

@@ -4,7 +4,7 @@ namespace ActorHa.Agent.Clustering;
 
 /// <summary>Identifies one session of a member in the management cluster.</summary>
 /// <param name="Member">The member.</param>
-/// <param name="Run">Its agent process.</param>
+/// <param name="Run">The member's agent process.</param>
 /// <param name="Boot">The boot that it is in; <see cref="Incarnation.None"/> for a witness, which joins nothing.</param>
 public sealed record ClusterPeer(MemberName Member, AgentRun Run, Incarnation Boot)
 {

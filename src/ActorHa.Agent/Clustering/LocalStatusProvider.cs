@@ -12,7 +12,7 @@ namespace ActorHa.Agent.Clustering;
 /// <param name="version">Version of the agent.</param>
 /// <param name="known">Returns the decision loop's state.</param>
 /// <param name="store">The metrics of this member's etcd.</param>
-/// <param name="certificate">Its certificate's file; null = it has none.</param>
+/// <param name="certificate">The member's certificate's file; null = it has none.</param>
 public sealed class LocalStatusProvider(string version, Func<DecisionSnapshot?> known, IStoreFigures store, string? certificate)
 {
     private readonly long _began = Stopwatch.GetTimestamp();
@@ -20,13 +20,13 @@ public sealed class LocalStatusProvider(string version, Func<DecisionSnapshot?> 
     /// <summary>The state of this host's hypervisor hooks; null on a witness.</summary>
     public Func<HooksDto?> Hooks { get; set; } = () => null;
 
-    /// <summary>What the checks of this machine have found; null before they have run.</summary>
+    /// <summary>The problems that the checks of this machine have found; null before they have run.</summary>
     public Func<IReadOnlyList<FindingDto>?> Findings { get; set; } = () => null;
 
     /// <summary>See <see cref="OwnWordDto.Bridges"/>.</summary>
     public IReadOnlyDictionary<string, bool>? Bridges { get; set; }
 
-    /// <summary>What this host lacks for VMs that it might have to take over.</summary>
+    /// <summary>The resources that this host lacks for VMs that it might have to take over.</summary>
     public Func<IReadOnlyDictionary<string, string>?> Lacks { get; set; } = () => null;
 
     /// <summary>The address of its dashboard for other machines.</summary>

@@ -5,7 +5,7 @@ namespace ActorHa.Agent.Composition;
 
 /// <summary>Identifies this agent process and its machine.</summary>
 /// <param name="Name">The member.</param>
-/// <param name="Cluster">Its cluster.</param>
+/// <param name="Cluster">The member's cluster.</param>
 /// <param name="IsHost">False for a witness.</param>
 /// <param name="Boot">This boot of this machine.</param>
 /// <param name="Run">This process.</param>

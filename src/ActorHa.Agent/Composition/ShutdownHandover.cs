@@ -5,7 +5,7 @@ namespace ActorHa.Agent.Composition;
 
 /// <summary>The VMs that a host still owns while it shuts down.</summary>
 /// <param name="CannotRelease">True in maintenance and without quorum, when the cluster stops and releases no VM.</param>
-/// <param name="Vms">Its VMs, each with the time for its guest's own shutdown.</param>
+/// <param name="Vms">The host's VMs, each with the time for its guest's own shutdown.</param>
 public sealed record OwnedVms(bool CannotRelease, IReadOnlyList<(VmName Vm, TimeSpan Grace)> Vms)
 {
     /// <summary>How long they may take to be migrated, before those that are left are stopped.</summary>

@@ -35,7 +35,7 @@ public sealed class ForecastModule
     }
 
     /// <summary>The forecast. It may read the history database.</summary>
-    /// <param name="site">What the members have said of themselves; null = nothing yet.</param>
+    /// <param name="site">The members' status reports; null = none yet.</param>
     public ForecastDto Of(SiteDto? site)
     {
         if (_agent.ReadModel.Now is not { } now) return new(false, 0, []);

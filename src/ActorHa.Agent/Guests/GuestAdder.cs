@@ -33,7 +33,7 @@ public sealed class GuestAdder(MemberName self, Func<GuestAddRequested, Task<str
     }
 
     /// <summary>Why the guest was not added; null = it was.</summary>
-    /// <exception cref="TimeoutException">That is not known.</exception>
+    /// <exception cref="TimeoutException">The outcome is not known.</exception>
     public async Task<string?> AskAsync(MemberName host, GuestAddRequested request)
     {
         if (host == self) return (await AnswerAsync(request).WaitAsync(Timeout)).WhyNot;

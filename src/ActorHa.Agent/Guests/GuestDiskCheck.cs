@@ -6,7 +6,7 @@ namespace ActorHa.Agent.Guests;
 
 /// <summary>Looks at the disks of a guest before it is added, so that <c>actorha vm add</c> can say what would stop its failover.</summary>
 /// <param name="self">This host.</param>
-/// <param name="storage">Its driver.</param>
+/// <param name="storage">The host's driver.</param>
 /// <param name="timeout">After this time the guest is added without warnings, and the alarm says the same later.</param>
 public sealed class GuestDiskCheck(MemberName self, IUsesStorage storage, TimeSpan timeout)
 {

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Guests;
 
 /// <summary>Adds this host's guests that are tagged, or that the policy <c>new-guests</c> protects.</summary>
-/// <param name="known">What the decision loop knows.</param>
+/// <param name="known">Returns the decision loop's state.</param>
 /// <param name="add">Adds the guests with these keys in this operator's name; returns why it failed, or null.</param>
 /// <param name="time">The clock.</param>
 /// <param name="log">Log.</param>

@@ -12,8 +12,8 @@ namespace ActorHa.Agent.Health;
 /// <summary>
 /// Executes the effects of <see cref="HealthMonitor"/>. It runs beside the decision loop, which only hears findings that have changed.
 /// </summary>
-/// <param name="readModel">What the decision loop knows.</param>
-/// <param name="guests">What the hypervisor reports.</param>
+/// <param name="readModel">The decision loop's state.</param>
+/// <param name="guests">The guest states that the hypervisor reports.</param>
 /// <param name="hypervisor">Null on a witness.</param>
 /// <param name="tell">Sends findings to the decision loop.</param>
 /// <param name="log">For resumes.</param>

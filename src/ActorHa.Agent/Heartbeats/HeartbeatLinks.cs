@@ -7,7 +7,7 @@ namespace ActorHa.Agent.Heartbeats;
 
 /// <summary>
 /// The heartbeats of a member with further links: a socket and a receiving thread for each of those, and what is heard on each link.
-/// One is made for each <see cref="LinkPlan"/>.
+/// An instance is made for each <see cref="LinkPlan"/>.
 /// </summary>
 internal sealed class HeartbeatLinks : IDisposable
 {

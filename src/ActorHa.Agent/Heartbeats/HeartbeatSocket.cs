@@ -66,7 +66,7 @@ internal sealed unsafe partial class HeartbeatSocket : IDisposable
     /// <param name="timeout">How long to wait.</param>
     /// <param name="arrived">When it reached this host.</param>
     /// <param name="error">0, or the system's error number.</param>
-    /// <returns>Its length, -1 when none came.</returns>
+    /// <returns>The datagram's length, -1 when none came.</returns>
     public int Receive(Span<byte> buffer, TimeSpan timeout, out Instant arrived, out int error)
     {
         arrived = default;

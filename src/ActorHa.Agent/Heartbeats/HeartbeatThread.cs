@@ -90,7 +90,7 @@ public sealed class HeartbeatThread : IDisposable
 
     /// <summary>Starts both threads. It may be called only once.</summary>
     /// <exception cref="ArgumentException">A peer's name cannot be encoded, or is our own.</exception>
-    /// <exception cref="InvalidOperationException">It was started already.</exception>
+    /// <exception cref="InvalidOperationException">The threads were started already.</exception>
     public void Start(IReadOnlyList<HeartbeatPeer> peers)
     {
         if (_threads.Length > 0) throw new InvalidOperationException("the heartbeat has been started already");

@@ -20,7 +20,7 @@ public sealed record HistoryPart(byte[] Bytes, bool IsLast);
 
 /// <summary>Lets a member without a history database ask a host for the entries that it does not have in memory.</summary>
 /// <param name="answerHere">Answers from this member's memory and database.</param>
-/// <param name="known">What the decision loop knows.</param>
+/// <param name="known">Returns the decision loop's state.</param>
 public sealed class HistoryForwarder(Func<HistoryQuery, HistoryDto> answerHere, Func<DecisionSnapshot?> known) : IClusterService
 {
     private const string Name = "history";

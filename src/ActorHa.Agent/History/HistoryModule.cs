@@ -24,7 +24,7 @@ public sealed class HistoryModule : IDisposable
     /// <summary>Exchanges queries with the other members.</summary>
     public HistoryForwarder Forwarder { get; }
 
-    /// <summary>What the status says about the database.</summary>
+    /// <summary>Reports the history database's status.</summary>
     public HistoryStatusMapper Status { get; }
 
     /// <summary>Answers queries.</summary>

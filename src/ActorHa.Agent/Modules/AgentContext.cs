@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Modules;
 
 /// <summary>
-/// What all modules of one agent share. A module's constructor registers its background jobs, alarms and cluster services here, and takes
+/// State shared by an agent's modules. A module's constructor registers its background jobs, alarms and cluster services here, and takes
 /// the other modules that it needs as parameters. So modules cannot form a cycle.
 /// </summary>
 public sealed class AgentContext(MemberSettings settings, MemberIdentity who, AgentDrivers parts, ILoggerFactory logs)
@@ -49,7 +49,7 @@ public sealed class AgentContext(MemberSettings settings, MemberIdentity who, Ag
     /// <summary>The sources of alarms.</summary>
     public AlarmRegistry Alarms { get; } = new();
 
-    /// <summary>What runs in the management cluster.</summary>
+    /// <summary>The services that run in the management cluster.</summary>
     public List<IClusterService> ClusterServices { get; } = [];
 
     /// <summary>Called by the decision loop after each of its turns. A handler must not block.</summary>

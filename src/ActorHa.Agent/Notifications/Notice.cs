@@ -6,9 +6,9 @@ namespace ActorHa.Agent.Notifications;
 /// <param name="Id">Unique, so that a receiver can recognise a duplicate.</param>
 /// <param name="Cluster">The cluster.</param>
 /// <param name="Member">The member that created it.</param>
-/// <param name="Kind">What it is.</param>
+/// <param name="Kind">The kind of notification.</param>
 /// <param name="Name">The alarm's runbook, or one of <see cref="NotificationNames"/>.</param>
-/// <param name="Text">What happened, why, and how long it took, in one line that begins with the result.</param>
+/// <param name="Text">Says what happened, why, and how long it took, in one line that begins with the result.</param>
 /// <param name="At">When, by the member's clock.</param>
 public sealed record Notice(string Id, string Cluster, string Member, NotificationKind Kind, string Name, string Text, DateTimeOffset At)
 {
@@ -22,7 +22,7 @@ public sealed record Notice(string Id, string Cluster, string Member, Notificati
     /// <summary>The same for all notifications of one alarm or one failover.</summary>
     public string? Topic { get; init; }
 
-    /// <summary>What a summary stands for. A summary is made when it is sent, and is never stored.</summary>
+    /// <summary>The notifications that a summary stands for. A summary is made when it is sent, and is never stored.</summary>
     [JsonIgnore]
     public IReadOnlyList<Notice> Items { get; init; } = [];
 }

@@ -48,7 +48,7 @@ public sealed class NotificationCoordinator : IClusterService
     private HashSet<string>? _restored;
 
     /// <param name="self">This member.</param>
-    /// <param name="cluster">Its cluster.</param>
+    /// <param name="cluster">The member's cluster.</param>
     /// <param name="readModel">The journal's state and entries.</param>
     /// <param name="alarms">This member's alarms.</param>
     /// <param name="outbox">Where notifications go.</param>
@@ -249,7 +249,7 @@ public sealed class NotificationCoordinator : IClusterService
         }
     }
 
-    /// <summary>The singleton: its member is the sender while it lives.</summary>
+    /// <summary>The cluster singleton. The member on which this actor runs sends the notifications.</summary>
     private sealed class SenderActor : ReceiveActor
     {
         private readonly NotificationCoordinator _owner;

@@ -12,7 +12,7 @@ public sealed record NotificationItem(string Key, string Name, string Text, bool
     /// <summary>The short form for a title.</summary>
     public string? Headline { get; init; }
 
-    /// <summary>What an alarm is about, or the failover that this belongs to.</summary>
+    /// <summary>The alarm's subject, or the failover that this item belongs to.</summary>
     public string? Subject { get; init; }
 }
 
@@ -34,17 +34,17 @@ public sealed record QueuedNotification(string Target, Notice Notice, string? Re
 
 /// <summary>A copy of one member's outbox.</summary>
 /// <param name="Member">The outbox's owner.</param>
-/// <param name="Queued">What it has yet to deliver.</param>
+/// <param name="Queued">The notifications that the member has yet to deliver.</param>
 /// <param name="TakenOver">Keys of what another member took over while it was silent.</param>
 public sealed record OutboxCopy(string Member, IReadOnlyList<QueuedNotification> Queued, IReadOnlyList<string> TakenOver);
 
-/// <summary>What one member knows now, and what it knows to have been queued.</summary>
+/// <summary>A member's current notification items, and those that it knows to have been queued.</summary>
 public sealed record NotificationReport(string Member, IReadOnlyList<NotificationItem> Items, IReadOnlyList<NotifiedItem> Told)
 {
     /// <summary><see cref="Told"/> comes from its previous agent, and no sender has confirmed it yet.</summary>
     public bool IsRestored { get; init; }
 
-    /// <summary>Its own outbox, and its copies of those of others.</summary>
+    /// <summary>The member's own outbox, and its copies of those of others.</summary>
     public IReadOnlyList<OutboxCopy>? Outboxes { get; init; }
 }
 

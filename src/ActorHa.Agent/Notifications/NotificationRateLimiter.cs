@@ -16,7 +16,7 @@ public sealed class NotificationRateLimiter
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(15);
     private readonly List<(bool OfVms, TimeSpan At)> _sent = [];
 
-    /// <summary>What to send now as one message; nothing if all must wait.</summary>
+    /// <summary>The notifications to send now as one message; nothing if all must wait.</summary>
     /// <param name="waiting">The channel's queue, oldest first.</param>
     /// <param name="now">Monotonic time.</param>
     public IReadOnlyList<QueuedNotification> Next(IEnumerable<QueuedNotification> waiting, TimeSpan now)

@@ -11,7 +11,7 @@ public static class NotificationText
     /// <summary>The lines at the end of a body, which are kept when it is shortened: an empty one, the origin, and the command.</summary>
     private const int FooterLines = 3;
 
-    /// <summary>One line, such as the subject of a mail.</summary>
+    /// <summary>The notification's title in one line, such as the subject of a mail.</summary>
     public static string Title(Notice notice) =>
         PlainText.Short($"[{notice.Cluster}] {Label(notice.Kind)}: {notice.Headline ?? notice.Text}", MaxTitle - 1);
 
@@ -44,7 +44,7 @@ public static class NotificationText
     /// <summary>Shortens a body or message before its footer until it fits a channel's limit.</summary>
     /// <param name="lines">From <see cref="Body"/> or <see cref="Message"/>.</param>
     /// <param name="limit">The channel's limit.</param>
-    /// <param name="sizeOf">What a line counts towards the limit once it is escaped, without its line break.</param>
+    /// <param name="sizeOf">The size that a line counts towards the limit once it is escaped, without its line break.</param>
     public static IReadOnlyList<string> Fit(IReadOnlyList<string> lines, int limit, Func<string, int> sizeOf)
     {
         if (lines.Sum(line => sizeOf(line) + 1) <= limit) return lines;

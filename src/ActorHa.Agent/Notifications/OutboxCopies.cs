@@ -20,7 +20,7 @@ public sealed class OutboxCopies(string self)
     /// <summary>Keys of this member's notifications that another member has taken over.</summary>
     public IReadOnlyList<string> TakenFromSelf => _copies.GetValueOrDefault(self).Copy?.TakenOver ?? [];
 
-    /// <summary>What to pass on: this member's outbox and the copies, each with as many of its newest notifications as fit.</summary>
+    /// <summary>The data to pass on: this member's outbox and the copies, each with as many of its newest notifications as fit.</summary>
     public IReadOnlyList<OutboxCopy> Share(IReadOnlyList<QueuedNotification> own)
     {
         var others = _copies.Values.Select(held => held.Copy).Where(copy => copy.Member != self);

@@ -35,7 +35,9 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
         Vms[vm] = null;
     }
 
-    /// <summary>What is to be reported now, if anything. The state decides what runs; VMs reported as running are removed.</summary>
+    /// <summary>
+    /// The notification that is to be reported now, if anything. The state decides what runs; VMs reported as running are removed.
+    /// </summary>
     public NotificationItem? Report(ClusterState state, DateTimeOffset now)
     {
         // The alarm cluster-stopped says why nothing runs.

@@ -3,7 +3,7 @@ using ActorHa.Core;
 
 namespace ActorHa.Agent.Observing;
 
-/// <summary>What this member may do to fence devices, hypervisors and its watchdog.</summary>
+/// <summary>Defines what this member may do to fence devices, hypervisors and its watchdog.</summary>
 public enum ActionGateState
 {
     /// <summary>Only read: the cluster is in observe mode, or the journal has not said yet that it is protected.</summary>
@@ -32,7 +32,7 @@ public sealed class ActionGate
     /// <summary>Raised by the decision loop when <see cref="State"/> has changed. A handler must not block.</summary>
     public event Action? Changed;
 
-    /// <summary>What may be done now.</summary>
+    /// <summary>The actions that are allowed now.</summary>
     public ActionGateState State => _state;
 
     /// <summary>Whether the cluster is protected.</summary>

@@ -8,9 +8,9 @@ namespace ActorHa.Agent.Observing;
 public static class ProtectReadinessMapper
 {
     /// <param name="s">The state.</param>
-    /// <param name="v">What this member hears and sees.</param>
+    /// <param name="v">This member's local observations.</param>
     /// <param name="voters">How many voters etcd has; null = not known.</param>
-    /// <param name="site">What each member says of itself.</param>
+    /// <param name="site">The members' status reports.</param>
     public static ReadinessDto Of(ClusterState s, View v, int? voters, SiteDto site)
     {
         if (!s.IsObserving) return new(false, [], [], []);

@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 namespace ActorHa.Agent.Os;
 
 /// <summary>The file system that contains a folder.</summary>
-/// <param name="Mount">Where it is mounted.</param>
-/// <param name="Kind">Its kind, as the kernel calls it.</param>
-/// <param name="Total">Its size in bytes.</param>
-/// <param name="Free">What is left for programs that are not root's, in bytes.</param>
+/// <param name="Mount">Where the file system is mounted.</param>
+/// <param name="Kind">The file system's kind, as the kernel calls it.</param>
+/// <param name="Total">The file system's size in bytes.</param>
+/// <param name="Free">The space that is left for programs that are not root's, in bytes.</param>
 /// <param name="Files">The number of inodes; 0 = not reported.</param>
 /// <param name="FreeFiles">The number of free inodes.</param>
 /// <param name="ReadOnly">Nothing can be written.</param>

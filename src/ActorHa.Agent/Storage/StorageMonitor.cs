@@ -8,7 +8,7 @@ namespace ActorHa.Agent.Storage;
 
 /// <summary>Looks at the disks of all VMs that may run on this host, and tells the decision loop what it finds.</summary>
 /// <param name="self">This host.</param>
-/// <param name="storage">Its driver.</param>
+/// <param name="storage">The host's driver.</param>
 /// <param name="readModel">The cluster's state.</param>
 /// <param name="tell">Sends the findings to the decision loop.</param>
 /// <param name="time">The clock.</param>

@@ -32,7 +32,7 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
     private volatile IReadOnlyList<AlarmDto> _alarms = [];
     private (ClusterState? State, (VmName, VmDefinition)[] Vms) _subjects = (null, []);
 
-    /// <summary>What this host lacks for a failover.</summary>
+    /// <summary>Alarms for the resources that this host lacks for a failover.</summary>
     public IReadOnlyList<AlarmDto> Alarms => _alarms;
 
     /// <summary>The missing prerequisite of each VM, by its name; null = none.</summary>

@@ -30,7 +30,7 @@ public sealed class CertificateMonitor
 
     /// <summary>Reads this member's files for the first time.</summary>
     /// <param name="self">This member.</param>
-    /// <param name="files">Its files; null = the members use none.</param>
+    /// <param name="files">The member's certificate files; null = the members use none.</param>
     /// <param name="shown">Returns the validity of the certificates that the members present.</param>
     /// <param name="time">The wall clock.</param>
     public CertificateMonitor(

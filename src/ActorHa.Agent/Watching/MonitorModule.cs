@@ -45,7 +45,7 @@ public sealed class MonitorModule
     /// <summary>Knows when certificates expire.</summary>
     public CertificateMonitor Certificates { get; }
 
-    /// <summary>What members tell each other with their quorum probes.</summary>
+    /// <summary>The alarms and observations that members tell each other with their quorum probes.</summary>
     public PeerAlarmExchange PeerAlarms { get; }
 
     private static EtcdHealthMonitor AddEtcd(AgentContext agent)

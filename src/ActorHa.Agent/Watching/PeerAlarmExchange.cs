@@ -7,7 +7,8 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Agent.Watching;
 
 /// <summary>
-/// Exchanges each member's local alarms and observations through its quorum probes (pulses). These are stored in etcd beside the journal,
+/// Exchanges each member's local alarms and observations through its quorum probes ("pulses"), the periodic writes by which a member tests
+/// that etcd has a majority. The probes are stored in etcd beside the journal,
 /// so they arrive even without the management cluster. No decision depends on them.
 /// </summary>
 /// <param name="self">This member.</param>
@@ -45,14 +46,14 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     /// <summary>How much of the VMs that this member is migrating away has been copied, in percent.</summary>
     public Func<IReadOnlyDictionary<VmName, int>?> CopiedHere { get; init; } = () => null;
 
-    /// <summary>What this host knows of the VMs' disks.</summary>
+    /// <summary>Returns what this host knows of the VMs' disks.</summary>
     public Func<IReadOnlyDictionary<VmName, DiskFacts>?> DisksHere { get; init; } = () => null;
 
-    /// <summary>The voters that this member does not reach.</summary>
+    /// <summary>The etcd voters that this member does not reach.</summary>
     public Func<IEnumerable<MemberName>> UnreachedHere { get; init; } = () => [];
 
     /// <summary>
-    /// The voters that another member says it does not reach; null if it names none. They travel with the pulses, because one broken link
+    /// The etcd voters that another member cannot reach; null if it names none. The list is sent in quorum probes, because one broken link
     /// can split the management cluster.
     /// </summary>
     public IReadOnlyCollection<MemberName>? UnreachedBy(MemberName member)
@@ -69,7 +70,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
             return _heard.GetValueOrDefault(host)?.Replicas is { } told && told.TryGetValue(vm.Value, out var at) ? new("", at) : null;
     }
 
-    /// <summary>What the source of a migration says of its progress; null = nothing.</summary>
+    /// <summary>A migration's progress as its source host reports it; null = no report.</summary>
     public int? CopiedPercent(MemberName host, VmName vm)
     {
         if (host == self) return CopiedHere() is { } own && own.TryGetValue(vm, out var percent) ? percent : null;
@@ -105,7 +106,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     /// <summary>A probe's timestamp as text, which distinguishes it from the member's other probes.</summary>
     public static string SignOf(ReadOnlyMemory<byte> pulse) => Convert.ToHexString(pulse.Span[..Math.Min(sizeof(long), pulse.Length)]);
 
-    /// <summary>Takes in the newest probe of each member.</summary>
+    /// <summary>Records the newest probe of each member.</summary>
     public void Read(IReadOnlyDictionary<MemberName, ReadOnlyMemory<byte>> pulses)
     {
         lock (_lock)
@@ -167,7 +168,8 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     }
 
     /// <summary>
-    /// An alarm, the paused VMs, the progress of migrations, replicas, or voters. Earlier versions skip what has no name.
+    /// An item of a probe: an alarm, paused VMs, migration progress, replicas or unreachable voters. Earlier versions skip items without a
+    /// name.
     /// </summary>
     private sealed record Item(
         string? Name = null,

@@ -12,7 +12,7 @@ internal static class ClearMmpPrompt
 
     /// <summary>The configuration's text, with the setting if the person wants it.</summary>
     /// <param name="text">The text.</param>
-    /// <param name="config">Its hosts and policies.</param>
+    /// <param name="config">The configuration's hosts and policies.</param>
     /// <param name="answers">Asks the person.</param>
     /// <param name="note">Is given the proposal if nobody can be asked.</param>
     public static string Offer(string text, ClusterConfig config, InitAnswers answers, Action<string> note)

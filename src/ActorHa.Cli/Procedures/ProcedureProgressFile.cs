@@ -4,7 +4,7 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Cli.Procedures;
 
 /// <summary>
-/// What an interrupted procedure cannot learn from the cluster's status, such as where the guests were. While it is open, no other
+/// Stores what an interrupted procedure cannot learn from the status, such as where the guests were. While the file is open, no other
 /// procedure begins on this machine.
 /// </summary>
 internal sealed class ProcedureProgressFile<T> : IDisposable where T : class

@@ -33,7 +33,7 @@ internal sealed class RollingUpdate(ClusterOperator cluster, ProcedureProgressFi
     }
 
     /// <summary>Returns when all hosts are updated, or when this machine reboots.</summary>
-    /// <param name="progress">What is left.</param>
+    /// <param name="progress">The remaining work.</param>
     /// <param name="isAfterReboot">No person has started this run, so it reboots nothing.</param>
     public async Task RunAsync(UpdateProgress progress, bool isAfterReboot)
     {

@@ -50,7 +50,7 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         var began = _clock.GetTimestamp();
         await cluster.MoveAsync(TestGuest.Name, target, mayRestart: true);
         var boot = _guest.Last.Boot;
-        // What is on the disk now may have been written on the source.
+        // The data that is on the disk now may have been written on the source.
         await _guest.CatchUpAsync(target);
         _host = await _guest.WaitForWriteAsync(StepTimeout, (host, _) => host == target);
         if (_guest.Last.Boot != boot) step.Name = "offline move to";

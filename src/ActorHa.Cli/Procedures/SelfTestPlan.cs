@@ -5,7 +5,7 @@ namespace ActorHa.Cli.Procedures;
 
 /// <summary>A host whose power the self-test cuts.</summary>
 /// <param name="Host">The host.</param>
-/// <param name="HasDevice">It has a fence device, and not only a watchdog.</param>
+/// <param name="HasDevice">The host has a fence device, and not only a watchdog.</param>
 /// <param name="Moves">The guests that leave it live, and return afterwards.</param>
 internal sealed record SelfTestTarget(string Host, bool HasDevice, IReadOnlyList<PlannedMoveDto> Moves);
 

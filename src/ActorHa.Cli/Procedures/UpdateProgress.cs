@@ -2,7 +2,7 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Procedures;
 
-/// <summary>What is left of an update.</summary>
+/// <summary>The remaining work of a rolling update.</summary>
 /// <param name="Hosts">The hosts that are not finished, in their order.</param>
 internal sealed record UpdateProgress(IReadOnlyList<HostUpdatePlan> Hosts)
 {
@@ -16,9 +16,9 @@ internal sealed record UpdateProgress(IReadOnlyList<HostUpdatePlan> Hosts)
     public bool AllowsRestarts { get; init; }
 }
 
-/// <summary>What the operator has agreed to for one host.</summary>
+/// <summary>The update plan that the operator has agreed to for one host.</summary>
 /// <param name="Host">The host.</param>
-/// <param name="Command">Its update command.</param>
+/// <param name="Command">The host's update command.</param>
 /// <param name="Moves">The guests that leave it and return. Those that restart come first, and take their groups along.</param>
 /// <param name="Staying">The guests that are shut down with it, managed or not.</param>
 internal sealed record HostUpdatePlan(

@@ -31,7 +31,7 @@ internal static class BackupGuestsFile
         }
     }
 
-    /// <summary>What will become of the guests that ran.</summary>
+    /// <summary>Describes what will become of the guests that ran.</summary>
     public static IEnumerable<string> Describe(IReadOnlyList<SavedGuestDto> guests)
     {
         var ran = guests.Where(guest => guest.Running).ToLookup(guest => guest.SharedDisks);

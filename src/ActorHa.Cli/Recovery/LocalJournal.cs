@@ -61,7 +61,7 @@ internal sealed class LocalJournal(CommandContext call, SetupMachine machine, Me
     }
 
     /// <summary>Builds the data directory of the recovered cluster beside the present one.</summary>
-    /// <exception cref="SetupException">That has failed.</exception>
+    /// <exception cref="SetupException">The directory could not be built.</exception>
     public async Task PrepareAsync(RecoveryEntry first)
     {
         Delete(Prepared);

@@ -19,7 +19,7 @@ internal sealed class LostMemberCheck(CommandContext call, MemberSettings settin
     private static readonly TimeSpan MinListening = TimeSpan.FromSeconds(3);
 
     /// <summary>The check that disturbs nothing, and comes before any question.</summary>
-    /// <param name="ifQuorate">What to do instead if the cluster has a majority.</param>
+    /// <param name="ifQuorate">Advice on what to do instead if the cluster has a majority.</param>
     /// <exception cref="SetupException">This member is not alone.</exception>
     public async Task RequireNoAnswerAsync(string ifQuorate)
     {

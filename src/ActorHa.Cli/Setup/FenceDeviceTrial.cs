@@ -17,9 +17,11 @@ internal static class FenceDeviceTrial
     /// <summary>A finding for each device that fails, with the device as its subject. Missing agents have a check of their own.</summary>
     /// <param name="host">This machine.</param>
     /// <param name="config">The cluster.</param>
-    /// <param name="self">Its own plugs are not tried: it never fences itself, and many BMCs cannot be reached from their own host.</param>
+    /// <param name="self">
+    /// The member's own plugs are not tried: it never fences itself, and many BMCs cannot be reached from their own host.
+    /// </param>
     /// <param name="secrets">The passwords.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <param name="cancel">Ends the trial.</param>
     public static async Task<IReadOnlyList<FindingDto>> RunAsync(
         LocalMachine host, ClusterConfig config, MemberName self, IReadOnlyDictionary<string, Secret> secrets, CancellationToken cancel)
     {
@@ -74,7 +76,7 @@ internal static class FenceDeviceTrial
         IpmiProgram = host.At(FenceAgentPackage.IpmiTool),
     };
 
-    /// <summary>One plug after the other, and only until one fails: a BMC may lock a user out after a few wrong passwords.</summary>
+    /// <summary>Tries one plug after the other, and only until one fails: a BMC may lock a user out after a few wrong passwords.</summary>
     private static async Task<string?> WhyNoAnswerAsync(IEnumerable<IFenceDevice> plugs, CancellationToken cancel)
     {
         string? why = null;

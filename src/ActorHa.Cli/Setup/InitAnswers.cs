@@ -66,8 +66,8 @@ internal sealed class InitAnswers(Terminal terminal, bool asks)
     /// <summary>Where host names and this machine's addresses come from.</summary>
     public LocalNetwork Network { get => field ??= LocalNetwork.OfThisMachine(); init; }
 
-    /// <summary>One value that is asked only with <see cref="AsksAll"/>, or if its default does not fit.</summary>
-    /// <exception cref="BadRequestException">It is missing or wrong.</exception>
+    /// <summary>Gets a value that is asked only with <see cref="AsksAll"/>, or if its default does not fit.</summary>
+    /// <exception cref="BadRequestException">The value is missing or wrong.</exception>
     public string Assume(string? given, string option, string question, string? usual, Func<string, string?> whyNot)
     {
         var isAssumed = given is null && !AsksAll && usual is not null && whyNot(usual) is null;
@@ -78,8 +78,8 @@ internal sealed class InitAnswers(Terminal terminal, bool asks)
     public bool AssumeYesOrNo(string? given, string option, string question, bool usual) =>
         given is null && !AsksAll ? usual : YesOrNo(given, option, question, usual);
 
-    /// <summary>One value. A wrong answer is asked again; a wrong option is refused.</summary>
-    /// <exception cref="BadRequestException">It is missing or wrong.</exception>
+    /// <summary>Gets a value. A wrong answer is asked again; a wrong option is refused.</summary>
+    /// <exception cref="BadRequestException">The value is missing or wrong.</exception>
     public string Get(string? given, string option, string question, string? usual, Func<string, string?> whyNot)
     {
         if (given is not null || !asks)

@@ -8,7 +8,7 @@ using ActorHa.Setup.Checks;
 namespace ActorHa.Cli.Setup;
 
 /// <summary>All that was chosen for a new cluster.</summary>
-/// <param name="Plan">Its configuration and members.</param>
+/// <param name="Plan">The cluster's configuration and members.</param>
 /// <param name="Self">This machine.</param>
 /// <param name="InstallsHook">The agents install Proxmox VE's hook.</param>
 /// <param name="HasDashboard">The members serve the dashboard.</param>
@@ -32,7 +32,7 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
     private readonly SetupFiles _files = new(terminal.Host);
     private string? _typed;
 
-    /// <summary>What keeps this machine from becoming that member.</summary>
+    /// <summary>Returns the reasons why this machine cannot become the chosen member.</summary>
     public required Func<InitChoices, IEnumerable<string>> Obstacles { get; init; }
 
     /// <summary>Tries the fence devices, as <see cref="FenceDeviceTrial"/> does.</summary>

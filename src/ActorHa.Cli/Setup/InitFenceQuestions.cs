@@ -42,7 +42,7 @@ internal static class InitFenceQuestions
         }
     }
 
-    /// <summary>One device that has a plug for each host.</summary>
+    /// <summary>Adds a device that has a plug for each host.</summary>
     private static void AddShared(ClusterDraft draft, string kind, InitOptions options, InitAnswers answers)
     {
         var device = kind == "ipmi" ? Ipmi(options, answers) : Chassis(options, answers);

@@ -9,7 +9,7 @@ namespace ActorHa.Cli.Setup;
 /// <summary>
 /// The members of a new cluster. Each is given as <c>NAME=ADDRESS</c>, as a host name, or as an address; an address may be a host name.
 /// </summary>
-/// <param name="options">What is given.</param>
+/// <param name="options">The command-line options.</param>
 /// <param name="answers">Asks for the rest.</param>
 /// <param name="corosync">The nodes of Proxmox VE; none elsewhere.</param>
 internal sealed class InitMemberQuestions(InitOptions options, InitAnswers answers, IReadOnlyList<CorosyncMember> corosync)
@@ -18,7 +18,7 @@ internal sealed class InitMemberQuestions(InitOptions options, InitAnswers answe
 
     private readonly LocalNetwork _network = answers.Network;
 
-    /// <summary>What a person should know of the addresses.</summary>
+    /// <summary>Notes for the operator about the addresses.</summary>
     public List<string> Notes { get; } = [];
 
     /// <summary>The members of a configuration that was given with --config.</summary>

@@ -15,7 +15,7 @@ namespace ActorHa.Cli.Setup;
 /// <param name="Text">The cluster's configuration.</param>
 /// <param name="Config">The same, parsed.</param>
 /// <param name="Members">All members.</param>
-/// <param name="Notes">What a person should know of the VMs that were found.</param>
+/// <param name="Notes">Notes for the operator about the VMs that were found.</param>
 internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList<MemberAddress> Members, IReadOnlyList<string> Notes)
 {
     private const long Mebibyte = 1 << 20, HostReserveMb = 2048;

@@ -42,7 +42,7 @@ internal static class InitWatchdogQuestion
         static string Word(bool yes) => yes ? "yes" : "no";
     }
 
-    /// <summary>What a person should know before confirming the plan.</summary>
+    /// <summary>The consequences that a person should know before confirming the plan.</summary>
     public static IEnumerable<string> Consequences(ClusterConfig config)
     {
         var hosts = config.Hosts.Values.ToList();

@@ -7,7 +7,7 @@ namespace ActorHa.Cli.Setup;
 
 /// <summary>The network as this machine sees it.</summary>
 /// <param name="HostName">This machine's name, as a member would be called.</param>
-/// <param name="Own">Its addresses, without loopback and link-local ones.</param>
+/// <param name="Own">The machine's addresses, without loopback and link-local ones.</param>
 /// <param name="SourceTo">The address from which it would send to another; null if it has no route.</param>
 /// <param name="Lookup">The addresses of a host name; none if it is unknown.</param>
 internal sealed record LocalNetwork(

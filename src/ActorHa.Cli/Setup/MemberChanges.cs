@@ -103,7 +103,7 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
         var voter = members?.FirstOrDefault(m => !m.IsLearner && m.Name == name);
         if (members is null || (isSelf && (voter is null ? File.Exists(_files.Joining) : IsOnAnotherMachine(voter))))
         {
-            // Its join was never finished, or it has been replaced or removed.
+            // The member's join was never finished, or it has been replaced or removed.
             await CheckOwnMachineAsync();
             return Leave(settings);
         }

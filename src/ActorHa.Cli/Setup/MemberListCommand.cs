@@ -10,7 +10,7 @@ namespace ActorHa.Cli.Setup;
 /// <summary>One line of <c>actorha member list</c>.</summary>
 /// <param name="Name">The member.</param>
 /// <param name="Role"><c>host</c> or <c>witness</c>.</param>
-/// <param name="Address">Its IP address; null if this member does not know it.</param>
+/// <param name="Address">The member's IP address; null if this member does not know it.</param>
 /// <param name="Etcd"><c>voter</c>, <c>voter-down</c>, <c>learner</c>, <c>none</c>, or <c>unknown</c> without a majority.</param>
 /// <param name="Agent">The verdict of <c>actorha status</c>.</param>
 /// <param name="Version">Of its agent; empty if that has never run.</param>

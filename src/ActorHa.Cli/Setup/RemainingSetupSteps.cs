@@ -5,7 +5,7 @@ using ActorHa.Setup.Checks;
 
 namespace ActorHa.Cli.Setup;
 
-/// <summary>What <c>init</c> and <c>join</c> do or say about this machine's settings. Nothing here makes them fail.</summary>
+/// <summary>Adjusts or reports this machine's settings for <c>init</c> and <c>join</c>. No step makes those commands fail.</summary>
 internal static class RemainingSetupSteps
 {
     /// <summary>Masks systemd's sleep targets on a host, if that was chosen for the cluster or is confirmed now.</summary>

@@ -22,20 +22,20 @@ internal sealed class SetupMachine(CommandContext call)
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(300);
     private static readonly Version OldestEtcd = new(3, 4);
 
-    /// <summary>Its files.</summary>
+    /// <summary>The machine's files.</summary>
     public SetupFiles Files { get; } = new(call.Terminal.Host);
 
-    /// <summary>Its IP addresses, without loopback and link-local ones.</summary>
+    /// <summary>The machine's IP addresses, without loopback and link-local ones.</summary>
     public static IReadOnlyList<IPAddress> Addresses => [.. LocalNetwork.OfThisMachine().Own.Select(own => own.Address)];
 
-    /// <summary>Its host name, as a member would be called.</summary>
+    /// <summary>The machine's host name, as a member would be called.</summary>
     public static string Name => Environment.MachineName.ToLowerInvariant();
 
     /// <summary>Whether it is a node of Proxmox VE.</summary>
     public bool IsProxmox => Directory.Exists(call.Terminal.Host.At("/etc/pve/nodes"));
 
     /// <summary>The member's settings.</summary>
-    /// <exception cref="SetupException">It is not a member, or its file is wrong.</exception>
+    /// <exception cref="SetupException">The machine is not a member, or its file is wrong.</exception>
     public MemberSettings Settings()
     {
         RequireRoot();
@@ -103,7 +103,7 @@ internal sealed class SetupMachine(CommandContext call)
     }
 
     /// <summary>Runs systemctl.</summary>
-    /// <exception cref="SetupException">It has failed.</exception>
+    /// <exception cref="SetupException">The command has failed.</exception>
     public void Systemctl(params string[] arguments)
     {
         call.Cancel.ThrowIfCancellationRequested();
@@ -114,7 +114,7 @@ internal sealed class SetupMachine(CommandContext call)
     public string? Run(string program, params string[] arguments) => call.Terminal.Host.Run(program, arguments);
 
     /// <summary>Starts the agent, now and at every boot, and waits until it has quorum.</summary>
-    /// <exception cref="SetupException">It does not get that far.</exception>
+    /// <exception cref="SetupException">The agent does not get that far.</exception>
     public Task<StatusDto> StartAgentAsync()
     {
         Systemctl("enable", "--now", "--no-block", Agent);
@@ -138,7 +138,7 @@ internal sealed class SetupMachine(CommandContext call)
             }
             catch (NoAnswerException)
             {
-                // It is not back yet.
+                // The agent is not back yet.
             }
         }
     }
@@ -163,7 +163,7 @@ internal sealed class SetupMachine(CommandContext call)
     }
 
     /// <summary>Repeats a step until it succeeds.</summary>
-    /// <exception cref="SetupException">It still fails after the time limit.</exception>
+    /// <exception cref="SetupException">The step still fails after the time limit.</exception>
     public async Task<T> RetryAsync<T>(string failure, Func<Task<T>> step)
     {
         for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, call.Cancel))

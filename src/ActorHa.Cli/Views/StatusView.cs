@@ -151,7 +151,7 @@ internal static class StatusView
         canvas.Write(table);
     }
 
-    /// <summary>This table has always had the JSON's word for a running VM, and scripts may search for it.</summary>
+    /// <summary>This table has always had the JSON value "active" for a running VM, and scripts may search for it.</summary>
     private static string StateOf(VmDto v) => v.StateName == "running" ? "active" : v.StateName;
 
     private static string Why(VmDto v)

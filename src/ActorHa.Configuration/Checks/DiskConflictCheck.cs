@@ -52,7 +52,7 @@ internal static class DiskConflictCheck
 /// <summary>A resource of a VM, such as a disk or a MAC address, that could conflict with another VM's.</summary>
 /// <param name="Name">The normalised name.</param>
 /// <param name="What">The kind of resource, for messages.</param>
-/// <param name="MayShare">Its definition says that it is only read, or shared.</param>
+/// <param name="MayShare">The VM's definition declares the resource read-only or shared.</param>
 internal sealed record VmResource(string Name, string What, bool MayShare = false)
 {
     /// <summary>The address of a network card.</summary>

@@ -46,7 +46,7 @@ public static class ClusterConfigReader
 
     /// <summary>Reads a self-contained text, such as one from the journal or the API.</summary>
     /// <param name="text">The text.</param>
-    /// <param name="name">Its name in messages.</param>
+    /// <param name="name">The text's name in messages.</param>
     public static ClusterConfigResult Parse(string text, string name = "configuration") =>
         Read(HoconDocument.Parse(text, name, HoconSources.None));
 

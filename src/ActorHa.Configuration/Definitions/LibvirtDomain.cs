@@ -18,7 +18,7 @@ public sealed class LibvirtDomain
 
     /// <summary>Reads a definition.</summary>
     /// <param name="text">The domain's XML, as <c>virsh dumpxml --inactive</c> prints it.</param>
-    /// <param name="why">What is wrong with it; empty when it was read.</param>
+    /// <param name="why">Why the definition is invalid; empty if it is valid.</param>
     public static LibvirtDomain? Read(string text, out string why)
     {
         why = "";
@@ -50,7 +50,7 @@ public sealed class LibvirtDomain
     /// <summary>A copy of the domain's XML element.</summary>
     public XElement Element => new(_domain);
 
-    /// <summary>Its type: <c>kvm</c>, <c>qemu</c>, …</summary>
+    /// <summary>The domain's type: <c>kvm</c>, <c>qemu</c>, …</summary>
     public string Type => (string?)_domain.Attribute("type") ?? "";
 
     /// <summary>The domain's name; null if the XML has none.</summary>
@@ -80,10 +80,10 @@ public sealed class LibvirtDomain
         ? [.. pages.Elements("page").Select(page => Bytes(page, (string?)page.Attribute("size"))).DefaultIfEmpty(0).Distinct()]
         : [];
 
-    /// <summary>What a guest with so many bytes of memory takes on a host, MiB.</summary>
+    /// <summary>The host memory that a guest with this many bytes of memory needs, MiB.</summary>
     public static long HostMemoryMb(long bytes) => bytes == 0 ? 0 : (bytes + Mebibyte - 1) / Mebibyte + ProcessMb(bytes / Mebibyte);
 
-    /// <summary>What a QEMU process needs beside the memory of its guest, MiB.</summary>
+    /// <summary>The overhead that a QEMU process needs beside the memory of its guest, MiB.</summary>
     public static long ProcessMb(long guestMb) => 96 + guestMb / 256;
 
     /// <summary>The TCP ports of its consoles that libvirt does not choose at the start, each with its address if it has one.</summary>
@@ -100,7 +100,7 @@ public sealed class LibvirtDomain
         }
     }
 
-    /// <summary>Its disks and network addresses, which another VM might name as well.</summary>
+    /// <summary>The domain's disks and network addresses, which another VM might name as well.</summary>
     internal IEnumerable<VmResource> Resources()
     {
         foreach (var mac in _domain.Descendants("mac").Select(m => (string?)m.Attribute("address")).OfType<string>())

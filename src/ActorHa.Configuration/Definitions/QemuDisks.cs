@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace ActorHa.Configuration;
 
 /// <summary>A disk that a definition names.</summary>
-/// <param name="File">Its path, or where it is on the network.</param>
+/// <param name="File">The disk's path, or where it is on the network.</param>
 /// <param name="MayShare">The arguments declare this disk read-only or shared, so another VM may use it too.</param>
 /// <param name="Argument">Number of the argument that names it.</param>
 public sealed record QemuDisk(string File, bool MayShare, int Argument);

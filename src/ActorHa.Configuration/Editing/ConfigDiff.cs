@@ -6,8 +6,8 @@ using ActorHa.Hocon;
 namespace ActorHa.Configuration;
 
 /// <summary>One difference between two configurations.</summary>
-/// <param name="Key">Its key below <c>cluster</c>.</param>
-/// <param name="Text">What happens to it.</param>
+/// <param name="Key">The changed key below <c>cluster</c>.</param>
+/// <param name="Text">A description of the change.</param>
 public sealed record ConfigChange(string Key, string Text)
 {
     /// <inheritdoc/>

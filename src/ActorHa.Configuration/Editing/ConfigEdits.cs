@@ -2,7 +2,7 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Configuration;
 
-/// <summary>What commands change in the text of the configuration in force. Comments are kept.</summary>
+/// <summary>The edits that commands make to the text of the configuration in force. Comments are kept.</summary>
 public static class ConfigEdits
 {
     /// <summary>The keys of a VM that list other VMs.</summary>

@@ -5,7 +5,7 @@ using ActorHa.Core;
 namespace ActorHa.Configuration;
 
 /// <summary>The first line of a file that <c>init</c> or <c>config show</c> has written: which configuration it is a copy of.</summary>
-/// <param name="Number">That configuration's number.</param>
+/// <param name="Number">The configuration's number.</param>
 /// <param name="Sha256">The hash of its text.</param>
 public sealed partial record ConfigVersionHeader(long Number, string Sha256)
 {
@@ -27,7 +27,7 @@ public sealed partial record ConfigVersionHeader(long Number, string Sha256)
     public string AppliedFrom(string place) => $"# applied from {PlainText.Of(place)}, which began as configuration {Number}";
 
     /// <summary>
-    /// Whether the file at this place is a copy of that configuration, or was applied as it. Versions before 0.4.0 stored the mark itself.
+    /// Whether the file at this place is a copy of that configuration, or was applied as it. Versions before 0.4.0 stored the header.
     /// </summary>
     public bool IsInStepWith(long number, string sha256, string text, string place) =>
         this == new ConfigVersionHeader(number, sha256) || this == Of(text)

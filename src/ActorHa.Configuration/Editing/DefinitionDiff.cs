@@ -21,7 +21,7 @@ internal static class DefinitionDiff
         return [.. ChangedLines(oldLines, lines).DefaultIfEmpty("only its layout changes")];
     }
 
-    /// <summary>One element a line, however the text was laid out.</summary>
+    /// <summary>Splits XML into one element a line, however the text was laid out.</summary>
     private static string[]? XmlLines(string definition) => definition.AsSpan().TrimStart() is ['<', ..]
         ? definition.Replace("><", ">\n<", StringComparison.Ordinal)
             .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)

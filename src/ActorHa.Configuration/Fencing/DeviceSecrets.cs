@@ -7,7 +7,7 @@ public static class DeviceSecrets
 {
     /// <summary>Names in <c>member.secrets</c>; with <c>-file</c> behind it each is the key for a file.</summary>
     /// <param name="name">The device's name.</param>
-    /// <param name="device">Its part of the configuration.</param>
+    /// <param name="device">The device's part of the configuration.</param>
     public static IEnumerable<string> Of(string name, DeviceConfig device)
     {
         // Only fence agents say themselves which of their options are secrets.

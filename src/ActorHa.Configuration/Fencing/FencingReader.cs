@@ -10,7 +10,7 @@ internal static class FencingReader
     private const string Form = "a list of levels, each { device, plug } or a list of those";
 
     /// <param name="host">The host's object.</param>
-    /// <param name="name">Its name.</param>
+    /// <param name="name">The host's name.</param>
     /// <param name="devices">The devices that exist.</param>
     /// <param name="owners">
     /// The host of each plug read so far. Devices are compared by their settings, so two names for one device count as one.

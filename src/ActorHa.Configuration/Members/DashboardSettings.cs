@@ -13,7 +13,7 @@ public sealed record DashboardSettings(IPEndPoint Listen)
     /// <summary>The file with the password's hash; null = no password, which only a loopback address allows.</summary>
     public string? PasswordFile { get; init; }
 
-    /// <summary>Its certificate and key; null = plain HTTP, which only a loopback address allows.</summary>
+    /// <summary>The dashboard's certificate and key; null = plain HTTP, which only a loopback address allows.</summary>
     public (string Certificate, string Key)? Tls { get; init; }
 
     /// <summary>Where browsers on other machines find it; null = nowhere.</summary>

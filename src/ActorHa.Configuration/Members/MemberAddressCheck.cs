@@ -44,7 +44,7 @@ internal static class MemberAddressCheck
     /// <param name="key">Path of the member's part.</param>
     /// <param name="part">The member's section.</param>
     /// <param name="settings">The parsed content.</param>
-    /// <param name="all">What all members say of themselves.</param>
+    /// <param name="all">The settings of all members.</param>
     public static IEnumerable<HoconError> OfPeers(string key, HoconValue part, MemberSettings settings, IEnumerable<MemberSettings> all)
     {
         foreach (var other in all)

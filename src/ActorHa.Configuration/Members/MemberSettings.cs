@@ -102,7 +102,7 @@ public sealed record HeartbeatSettings(IPEndPoint Listen, Secret Key)
 
 /// <summary>Another member.</summary>
 /// <param name="Heartbeat">Where its heartbeats come from and go to.</param>
-/// <param name="Etcd">Its etcd member; null when it has none.</param>
+/// <param name="Etcd">The peer's etcd member; null when it has none.</param>
 public sealed record PeerSettings(IPEndPoint Heartbeat, Uri? Etcd);
 
 /// <summary>The settings of the local etcd member.</summary>
@@ -161,9 +161,9 @@ public enum LogThreshold
     /// <summary>Decisions and their reasons.</summary>
     Info,
 
-    /// <summary>What an operator should look at.</summary>
+    /// <summary>The events that an operator should look at.</summary>
     Warning,
 
-    /// <summary>What failed.</summary>
+    /// <summary>The operations that failed.</summary>
     Error,
 }

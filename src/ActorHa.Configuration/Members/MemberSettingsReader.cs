@@ -29,7 +29,7 @@ public static class MemberSettingsReader
         Read(HoconDocument.Load(path, sources), Path.Combine(Environment.CurrentDirectory, Path.GetDirectoryName(path) ?? ""), files);
 
     /// <summary>Reads a tree.</summary>
-    /// <param name="document">What was read.</param>
+    /// <param name="document">The parsed document.</param>
     /// <param name="baseFolder">Folder that relative paths count from.</param>
     /// <param name="files">Where secrets come from; default: the file system.</param>
     public static MemberSettingsResult Read(HoconDocument document, string baseFolder, IMemberFiles? files = null)

@@ -6,9 +6,9 @@ namespace ActorHa.Configuration;
 
 /// <summary>A rule that can never hold.</summary>
 /// <param name="Vm">The VM at which it is written.</param>
-/// <param name="Key">Its key.</param>
-/// <param name="Found">What is there.</param>
-/// <param name="Expected">What would work.</param>
+/// <param name="Key">The rule's key.</param>
+/// <param name="Found">The configured value.</param>
+/// <param name="Expected">A value that would work.</param>
 /// <param name="Why">The cause.</param>
 public sealed record PlacementRuleConflict(VmName Vm, string Key, string Found, string Expected, string Why);
 

@@ -3,12 +3,12 @@ using System.Text.RegularExpressions;
 namespace ActorHa.Configuration.Proxmox;
 
 /// <summary>A node in <c>corosync.conf</c>.</summary>
-/// <param name="Name">Its name; its first address where it has none.</param>
+/// <param name="Name">The node's name; its first address where it has none.</param>
 /// <param name="Line">The line where its block begins, from 1.</param>
-/// <param name="Links">Its addresses, in the order of the file.</param>
+/// <param name="Links">The node's addresses, in the order of the file.</param>
 public sealed record CorosyncMember(string Name, int Line, IReadOnlyList<string> Links);
 
-/// <summary>What <c>corosync.conf</c> says of a Proxmox VE cluster: its name, its nodes and where its votes come from.</summary>
+/// <summary>The <c>corosync.conf</c> of a Proxmox VE cluster: the cluster's name, its nodes and the sources of its votes.</summary>
 public sealed partial class CorosyncFile
 {
     private readonly List<(int Line, List<(string Key, string Value)> Settings)> _nodes = [];

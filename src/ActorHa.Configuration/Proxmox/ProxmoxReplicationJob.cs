@@ -8,7 +8,7 @@ namespace ActorHa.Configuration.Proxmox;
 /// <summary>A replication job in Proxmox VE's <c>replication.cfg</c>.</summary>
 public sealed partial class ProxmoxReplicationJob(ProxmoxSection section)
 {
-    /// <summary>Its name: <c>VMID-NUMBER</c>.</summary>
+    /// <summary>The job's name: <c>VMID-NUMBER</c>.</summary>
     public string Id => section.Id;
 
     /// <summary>The ID of its guest.</summary>

@@ -12,10 +12,10 @@ public sealed class ProxmoxStorage(ProxmoxSection section)
     /// <summary>Types that only one node can have open. They have no <c>shared</c> option.</summary>
     private static readonly string[] NeverShared = ["zfspool", "lvmthin"];
 
-    /// <summary>Its name.</summary>
+    /// <summary>The storage's name.</summary>
     public string Id => section.Id;
 
-    /// <summary>Its type, such as <c>nfs</c>.</summary>
+    /// <summary>The storage's type, such as <c>nfs</c>.</summary>
     public string Type => section.Kind;
 
     /// <summary>Whether all nodes that have it see the same data.</summary>
@@ -57,7 +57,7 @@ public sealed class ProxmoxStorage(ProxmoxSection section)
 
     private string Root => section["path"] ?? $"/mnt/pve/{Id}";
 
-    /// <summary>Its server's name or address, for NFS, SMB and iSCSI; otherwise null.</summary>
+    /// <summary>The storage's server's name or address, for NFS, SMB and iSCSI; otherwise null.</summary>
     public string? Server => section["server"] ?? section["portal"];
 
     /// <summary>Whether a path lies in its directory.</summary>

@@ -15,7 +15,7 @@ public enum ProxmoxVmSection
 
 /// <summary>One line of a Proxmox VE VM's configuration file, such as <c>101.conf</c>.</summary>
 /// <param name="Section">The section that it is in, or that it begins.</param>
-/// <param name="Number">Its line number, from 1.</param>
+/// <param name="Number">The line number, from 1.</param>
 /// <param name="Key">The text before the first colon; null for a header and for a line without a colon.</param>
 /// <param name="Value">The text after that colon.</param>
 public sealed record ProxmoxVmLine(ProxmoxVmSection Section, int Number, string? Key, string Value)

@@ -10,7 +10,7 @@ public sealed class PasswordHash
     /// <summary>The limits of a password's length, in characters.</summary>
     public const int MinLength = 10, MaxLength = 200;
 
-    /// <summary>What OWASP recommends for PBKDF2 with SHA-256.</summary>
+    /// <summary>The iteration count that OWASP recommends for PBKDF2 with SHA-256.</summary>
     public const int UsualRounds = 600_000;
 
     private const string Scheme = "pbkdf2-sha256";

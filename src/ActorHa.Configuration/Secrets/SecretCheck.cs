@@ -10,7 +10,7 @@ namespace ActorHa.Configuration;
 public static class SecretCheck
 {
     /// <summary>The secrets that are missing from a member's own file.</summary>
-    /// <param name="file">That file, or one that has such a part; without one nothing is wrong.</param>
+    /// <param name="file">The member's file, or one that has such a part; without one nothing is wrong.</param>
     /// <param name="config">The cluster configuration. Nothing is checked if the member belongs to another cluster.</param>
     public static IReadOnlyList<HoconError> OfOwn(HoconDocument file, ClusterConfig config)
     {

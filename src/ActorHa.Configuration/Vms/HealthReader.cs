@@ -43,7 +43,7 @@ internal static class HealthReader
         return health;
     }
 
-    /// <summary>Its keys and values, for the difference between two configurations.</summary>
+    /// <summary>The health block's keys and values, for the difference between two configurations.</summary>
     public static IEnumerable<(string, string)> Show(HealthConfig? health)
     {
         if (health is null) yield break;

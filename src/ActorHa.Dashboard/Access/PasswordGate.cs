@@ -32,7 +32,7 @@ internal sealed partial class PasswordGate(
         Find(DashboardUser.Prometheus) is { } user && PasswordHash.Parse(user.Hash)?.Matches(token) == true ? user : null;
 
     /// <summary>The user whose password this is; null = none. Any unknown name goes with the shared password, and takes as long.</summary>
-    /// <exception cref="TooManyAttemptsException">It was not checked.</exception>
+    /// <exception cref="TooManyAttemptsException">The password was not checked.</exception>
     public async Task<DashboardUser?> CheckAsync(string name, string password, IPAddress from)
     {
         if (!_limiter.TryBegin(from)) throw new TooManyAttemptsException();

@@ -13,7 +13,7 @@ internal static class AppendVerdict
     /// <param name="next">The head that would have been put.</param>
     /// <param name="entry">The bytes that would have been put.</param>
     /// <param name="head">Head as seen; null = absent.</param>
-    /// <param name="stored">What is stored at <paramref name="next"/>'s index; null = nothing.</param>
+    /// <param name="stored">The entry that is stored at <paramref name="next"/>'s index; null = nothing.</param>
     public static AppendOutcome OfFailure(
         JournalHead expected, JournalHead next, ReadOnlySpan<byte> entry, JournalHead? head, ReadOnlyMemory<byte>? stored)
     {

@@ -11,7 +11,7 @@ namespace ActorHa.Drivers.Storage;
 /// </summary>
 internal interface IStorageKind
 {
-    /// <summary>Adds what a start must know: identities, replicas, doubts, and what this host lacks.</summary>
+    /// <summary>Adds what a start must know: identities, replicas, warnings, and what this host lacks.</summary>
     /// <exception cref="IOException">The storage cannot be queried.</exception>
     DiskFacts Check(VmStorageParts vm, DiskFacts facts) => facts;
 
@@ -77,7 +77,7 @@ internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList
     /// <summary>Where its hypervisor mounts shares.</summary>
     public IReadOnlyList<string> MountPoints { get; init; } = [];
 
-    /// <summary>Its process on this host; 0 = none.</summary>
+    /// <summary>The VM's process on this host; 0 = none.</summary>
     public int Pid { get; init; }
 
     /// <summary>The key of an image that only the hypervisor has; null = none.</summary>

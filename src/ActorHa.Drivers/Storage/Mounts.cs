@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Storage;
 /// <param name="Options">The file system's mount options.</param>
 internal sealed partial record Mount(string Place, string Type, string Source, string[] Options)
 {
-    /// <summary>Its device or export, without a folder.</summary>
+    /// <summary>The mount's device or export, without a folder.</summary>
     public string Device { get; private init; } = "";
 
     /// <summary>Only one host can have it mounted.</summary>

@@ -39,7 +39,7 @@ internal class StorageSystem
     /// <exception cref="IOException">The program has failed, is not installed, or has timed out.</exception>
     public string Ask(TimeSpan timeout, params string[] words) => Checked(words[0], Run(timeout, words));
 
-    /// <summary>Its output, if it has succeeded.</summary>
+    /// <summary>The program's output, if it has succeeded.</summary>
     public static string Checked(string program, ProgramResult result) => result.ExitCode == 0
         ? result.Output
         : throw new IOException(

@@ -5,7 +5,7 @@ namespace ActorHa.Import;
 /// <summary>A member of an imported cluster, with the addresses of its heartbeats and its etcd.</summary>
 /// <param name="Name">The member's name in ActorHa.</param>
 /// <param name="Address">Null if no source file has the address.</param>
-/// <param name="IsWitness">It runs no virtual machines.</param>
+/// <param name="IsWitness">The member runs no virtual machines.</param>
 internal sealed record MemberDraft(string Name, IPAddress? Address, bool IsWitness = false)
 {
     private const int Heartbeat = 7411;

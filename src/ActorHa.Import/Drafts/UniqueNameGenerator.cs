@@ -4,7 +4,7 @@ using ActorHa.Configuration;
 namespace ActorHa.Import;
 
 /// <summary>Turns names from other programs into valid, unique ActorHa names. A name that is valid and free stays unchanged.</summary>
-/// <param name="otherwise">What a name without a usable letter becomes.</param>
+/// <param name="otherwise">The replacement for a name without a usable letter.</param>
 internal sealed partial class UniqueNameGenerator(string otherwise)
 {
     private const int MaxLength = 32;

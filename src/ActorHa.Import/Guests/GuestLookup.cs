@@ -7,9 +7,9 @@ namespace ActorHa.Import;
 internal static class GuestLookup
 {
     /// <summary>
-    /// The guests that these names, IDs or keys mean. Where a word fits several, those that the command is for come first.
+    /// The guests that these names, IDs or keys mean. Where an argument matches several, those that the command is for come first.
     /// </summary>
-    /// <exception cref="InvalidChangeException">A word means none, or several.</exception>
+    /// <exception cref="InvalidChangeException">An argument matches no guest, or several.</exception>
     public static List<ListedGuestDto> Named(IReadOnlyList<ListedGuestDto> guests, IEnumerable<string> words, bool managed)
     {
         var byWord = guests.SelectMany(guest => new[] { guest.Name, guest.Id, guest.Key }.Select(word => (word, guest)))

@@ -66,7 +66,7 @@ internal sealed class ProxmoxAffinity(ImportReport report)
         return true;
     }
 
-    /// <summary>What <c>config check</c> would refuse, by VM. The hosts' memory is not known yet.</summary>
+    /// <summary>The rules that <c>config check</c> would refuse, by VM. The hosts' memory is not known yet.</summary>
     private static Dictionary<string, PlacementRuleConflict> Conflicts(List<Rule> rules, ClusterDraft draft)
     {
         if (rules.Count == 0) return [];

@@ -3,7 +3,7 @@ using ActorHa.Hocon;
 namespace ActorHa.Import;
 
 /// <summary>A file to import, decoded and with Unix line ends.</summary>
-/// <param name="Name">Its path as it was given.</param>
+/// <param name="Name">The file's path as it was given.</param>
 /// <param name="Text">The file's content.</param>
 internal sealed record ImportFile(string Name, string Text)
 {
@@ -14,7 +14,7 @@ internal sealed record ImportFile(string Name, string Text)
     public Origin Start => new(Name, 1, 1);
 
     /// <summary>Reads a file or a pipe.</summary>
-    /// <exception cref="HoconException">It cannot be read, is too long, or is no text.</exception>
+    /// <exception cref="HoconException">The file cannot be read, is too long, or is no text.</exception>
     public static ImportFile Read(string path)
     {
         try

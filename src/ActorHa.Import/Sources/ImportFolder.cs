@@ -5,12 +5,12 @@ namespace ActorHa.Import;
 /// <summary>Lists a folder to import, sorted by name.</summary>
 internal static class ImportFolder
 {
-    /// <exception cref="HoconException">It cannot be read.</exception>
+    /// <exception cref="HoconException">The folder cannot be read.</exception>
     public static IReadOnlyList<string> Files(string folder, string pattern = "*") =>
         // Hidden files are skipped, such as the ._mail.xml that macOS leaves beside a copy.
         Read(folder, () => Directory.EnumerateFiles(folder, pattern).Where(f => !Path.GetFileName(f).StartsWith('.')));
 
-    /// <exception cref="HoconException">It cannot be read.</exception>
+    /// <exception cref="HoconException">The folder cannot be read.</exception>
     public static IReadOnlyList<string> Folders(string folder) => Read(folder, () => Directory.EnumerateDirectories(folder));
 
     private static string[] Read(string folder, Func<IEnumerable<string>> list)

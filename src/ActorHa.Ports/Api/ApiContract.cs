@@ -3,12 +3,12 @@ using System.Text.Json;
 namespace ActorHa.Ports.Api;
 
 /// <summary>
-/// The agent's local interface: HTTP/1.1 over a unix socket, JSON with <see cref="JsonSerializerDefaults.Web"/>.
+/// The agent's API: HTTP/1.1 over a unix socket, JSON with <see cref="JsonSerializerDefaults.Web"/>.
 /// Whoever may open the socket may operate the cluster; the operator's name in a command is what the caller claims.
 /// <para>
 /// A command that the cluster refuses is a 200 with <see cref="CommandResult.Accepted"/> false and its reason.
-/// 400: the request itself is nonsense; 413: it is larger than 1 MiB; 415: it is no <c>application/json</c>; 404: no such path or host;
-/// 503: this agent cannot read the journal now; each with an <see cref="ApiProblem"/>. Moments are wall-clock times in UTC, for people;
+/// 400: the request is invalid; 413: it exceeds 1 MiB; 415: it is not <c>application/json</c>; 404: no such path or host;
+/// 503: this agent cannot read the journal now; each with an <see cref="ApiProblem"/>. Timestamps are wall-clock times in UTC;
 /// durations are numbers with their unit last in the name.
 /// </para>
 /// </summary>
@@ -25,8 +25,8 @@ public static class ApiContract
 
     /// <summary>
     /// GET → <see cref="HistoryDto"/>. <c>?limit=</c> entries at most (default 50, most 1000). Without <c>?after=</c> the newest,
-    /// with it the first ones behind that index; <c>?behind=</c> the same by <see cref="HistoryDto.Next"/>, 0 = from the beginning.
-    /// Only some: <c>?vm=</c>, <c>?host=</c>, <c>?kind=</c> (a part of an event's name), <c>?since=</c> and <c>?until=</c> (moments,
+    /// with it the first ones after that index; <c>?behind=</c> the same by <see cref="HistoryDto.Next"/>, 0 = from the beginning.
+    /// Filters: <c>?vm=</c>, <c>?host=</c>, <c>?kind=</c> (a part of an event's name), <c>?since=</c> and <c>?until=</c> (timestamps,
     /// ISO 8601). Always in rising order.
     /// </summary>
     public const string History = "/history";
@@ -42,7 +42,7 @@ public static class ApiContract
 
     /// <summary>
     /// GET → <see cref="ConfigDto"/>: the newest configuration that came from a file, or that the file is a copy of; 404 if the history
-    /// does not have it. <c>?number=</c> and <c>?sha256=</c> are the file's mark, <c>?place=</c> its member and path.
+    /// does not have it. <c>?number=</c> and <c>?sha256=</c> come from the file's header; <c>?place=</c> is its member and path.
     /// </summary>
     public const string ConfigOrigin = "/config/origin";
 
@@ -124,7 +124,7 @@ public static class ApiContract
     /// <summary>GET with the query <c>host</c> → <see cref="StandbyPlanDto"/>.</summary>
     public const string StandbyPlan = "/standby/plan";
 
-    /// <summary>Before the path of a command of the cluster: its <see cref="CommandResult"/> if it were given now.</summary>
+    /// <summary>A prefix for a command's path. The response is the result that the command would have now; nothing is executed.</summary>
     public const string Preview = "/preview";
 
     /// <summary>POST <see cref="UpdateRequest"/> → <see cref="UpdateStateDto"/>; a host's refusal is a 400.</summary>
@@ -160,20 +160,20 @@ public static class ApiContract
     /// <summary>POST <see cref="ModeCommand"/> → <see cref="CommandResult"/>; then see <see cref="StatusDto.GivingBack"/>.</summary>
     public const string Unprotect = "/unprotect";
 
-    /// <summary>How both sides write JSON.</summary>
+    /// <summary>The JSON options of both client and server.</summary>
     public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web);
 }
 
-/// <summary>Body of an answer that is no success.</summary>
+/// <summary>The body of an error response.</summary>
 /// <param name="Error">The reason, one sentence.</param>
 public sealed record ApiProblem(string Error);
 
 /// <summary>The result of a command.</summary>
 /// <param name="Accepted">The command is in the journal. Its effects follow, and are not awaited.</param>
-/// <param name="Because">Why, in the decider's words; also when accepted.</param>
+/// <param name="Because">The reason why the command was accepted or refused.</param>
 /// <param name="Index">The journal entry; null when refused, or when nothing had to be changed.</param>
 public sealed record CommandResult(bool Accepted, string Because, long? Index = null)
 {
-    /// <summary>The member that has decided it, where that is not the one that was asked.</summary>
+    /// <summary>The member that decided the command, if the command was forwarded.</summary>
     public string? DecidedBy { get; init; }
 }

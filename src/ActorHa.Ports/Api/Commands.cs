@@ -4,9 +4,9 @@ using ActorHa.Core;
 namespace ActorHa.Ports.Api;
 
 /// <summary>Puts a configuration in force.</summary>
-/// <param name="Text">HOCON that stands for itself: no includes, nothing from the environment.</param>
-/// <param name="ExpectedNumber">Number that the printed difference was against; refused when another is in force by now.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Text">Self-contained HOCON, without includes or environment variables.</param>
+/// <param name="ExpectedNumber">The configuration that the change is based on. The command is refused if another is in force.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record ApplyConfigCommand(
     [property: JsonConverter(typeof(LongTextConverter))] string Text, long ExpectedNumber, string Operator)
 {
@@ -27,10 +27,10 @@ public sealed record ApplyConfigCommand(
     public IReadOnlyList<SavedGuestDto>? SavedGuests { get; init; }
 }
 
-/// <summary>What to do with a VM.</summary>
-/// <param name="Vm">Its name.</param>
-/// <param name="Action">What.</param>
-/// <param name="Target">Where to move it; null = where it fits best. Only with <see cref="VmAction.Move"/>.</param>
+/// <summary>Starts, stops or moves a VM.</summary>
+/// <param name="Vm">The VM's name.</param>
+/// <param name="Action">The requested action.</param>
+/// <param name="Target">Where to move the VM; null = where it fits best. Only with <see cref="VmAction.Move"/>.</param>
 /// <param name="Operator">The operator who gives the command.</param>
 public sealed record VmCommand(string Vm, VmAction Action, string? Target, string Operator)
 {
@@ -44,8 +44,8 @@ public sealed record VmCommand(string Vm, VmAction Action, string? Target, strin
 }
 
 /// <summary>A hypervisor's hook asks whether a process of a VM may be created on this host.</summary>
-/// <param name="Vm">Its name in the cluster.</param>
-/// <param name="Call">What the hook knows.</param>
+/// <param name="Vm">The VM's name in the cluster.</param>
+/// <param name="Call">The hook's description of the start.</param>
 public sealed record HookRequestCommand(string Vm, HookCall Call);
 
 /// <summary>DRBD's <c>fence-peer</c> handler asks whether this host may write without the other copy.</summary>
@@ -53,16 +53,16 @@ public sealed record HookRequestCommand(string Vm, HookCall Call);
 public sealed record FencePeerCommand(string Resource);
 
 /// <summary>Starts a VM on the disks that a host has, even if they are older or other ones than it last wrote to.</summary>
-/// <param name="Vm">Its name.</param>
+/// <param name="Vm">The VM's name.</param>
 /// <param name="Host">The host.</param>
 /// <param name="Operator">The operator who gives the command.</param>
 public sealed record UseCopyCommand(string Vm, string Host, string Operator);
 
-/// <summary>If this host is being shut down and its policy is to migrate, it begins with that now.</summary>
+/// <summary>Starts migrating this host's VMs away, if the host is shutting down and its policy is to migrate.</summary>
 /// <param name="Operator">The operator who gives the command.</param>
 public sealed record EvacuateCommand(string Operator);
 
-/// <summary>What to do with a VM.</summary>
+/// <summary>The actions that an operator can request for a VM.</summary>
 [JsonConverter(typeof(WordConverter<VmAction>))]
 public enum VmAction
 {
@@ -78,20 +78,20 @@ public enum VmAction
     [JsonStringEnumMemberName("move")]
     Move,
 
-    /// <summary>A move that has not finished is given up.</summary>
+    /// <summary>Cancel a move that has not finished.</summary>
     [JsonStringEnumMemberName("cancel-move")]
     CancelMove,
 }
 
 /// <summary>Begins or ends maintenance, in which nothing is started, stopped or fenced.</summary>
 /// <param name="On">Begin or end.</param>
-/// <param name="ForSeconds">It ends by itself after this, s, from 1 to a century; null = by hand. Only with <paramref name="On"/>.</param>
+/// <param name="ForSeconds">The duration, from 1 s to a century; null = until an operator ends it. Only with <paramref name="On"/>.</param>
 /// <param name="Operator">The operator who gives the command.</param>
 public sealed record MaintenanceCommand(bool On, long? ForSeconds, string Operator);
 
 /// <summary>Shuts all VMs down. They start again when the hosts have booted again.</summary>
 /// <param name="Hold">The VMs stay stopped even after the hosts have rebooted.</param>
-/// <param name="ForSeconds">They start after this time at the latest; null = time alone starts nothing.</param>
+/// <param name="ForSeconds">The VMs start after this time at the latest; null = time alone starts nothing.</param>
 /// <param name="Operator">The operator who gives the command.</param>
 public sealed record ClusterStopCommand(bool Hold, long? ForSeconds, string Operator);
 
@@ -99,7 +99,7 @@ public sealed record ClusterStopCommand(bool Hold, long? ForSeconds, string Oper
 /// <param name="Host">The host.</param>
 /// <param name="Action">Off or on.</param>
 /// <param name="Operator">The operator who gives the command.</param>
-/// <param name="Force">Also when it owns VMs, whose unwritten data is lost.</param>
+/// <param name="Force">Also when the host owns VMs, whose unwritten data is lost.</param>
 public sealed record PowerCommand(string Host, PowerAction Action, string Operator, bool Force = false);
 
 /// <summary>Forgets a host's fences: it may be admitted again.</summary>
@@ -140,11 +140,11 @@ public sealed record FenceConfirmCommand(string Host, string TypedName, string O
 
 /// <summary>Keeps a host free of VMs, or no longer.</summary>
 /// <param name="Host">The host.</param>
-/// <param name="On">True: its VMs move away, and it takes one only where no other host can.</param>
+/// <param name="On">True moves the host's VMs away. The host then gets a VM only if no other host can run it.</param>
 /// <param name="Operator">The operator who gives the command.</param>
 public sealed record StandbyCommand(string Host, bool On, string Operator)
 {
-    /// <summary>Its VMs do not wait for the tasks that its hypervisor is running, such as backups.</summary>
+    /// <summary>The host's VMs do not wait for the tasks that its hypervisor is running, such as backups.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Force { get; init; }
 }

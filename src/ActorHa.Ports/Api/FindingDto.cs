@@ -1,9 +1,9 @@
 namespace ActorHa.Ports.Api;
 
 /// <summary>Something that <c>actorha doctor</c> has found.</summary>
-/// <param name="Check">A fixed word for its kind, such as <c>bond</c>, or the name of an alarm.</param>
-/// <param name="Subject">The member, VM or cluster that it is about.</param>
+/// <param name="Check">A fixed identifier of the check, such as <c>bond</c>, or the name of an alarm.</param>
+/// <param name="Subject">The member, VM or cluster that the finding is about.</param>
 /// <param name="IsSerious">A VM is at risk, or would not fail over. Otherwise it is a warning.</param>
-/// <param name="Problem">What is wrong.</param>
+/// <param name="Problem">A description of the problem.</param>
 /// <param name="Fix">The command or change that fixes it.</param>
 public sealed record FindingDto(string Check, string Subject, bool IsSerious, string Problem, string Fix);

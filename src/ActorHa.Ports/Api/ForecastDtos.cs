@@ -2,16 +2,18 @@ using System.Text.Json.Serialization;
 
 namespace ActorHa.Ports.Api;
 
-/// <summary>What would happen if a host died now.</summary>
+/// <summary>The predicted outcome of each host's failure.</summary>
 /// <param name="Observing">The cluster is in observe mode: nothing would be done. The forecast is that of a protected cluster.</param>
-/// <param name="PastFailovers">How many failovers the times go by. With none, they go by the timers and by recent starts.</param>
+/// <param name="PastFailovers">
+/// The number of failovers on which the estimates are based. With none, timers and recent starts are used.
+/// </param>
 /// <param name="Hosts">One forecast for each host that is not off.</param>
 public sealed record ForecastDto(bool Observing, int PastFailovers, IReadOnlyList<HostForecastDto> Hosts)
 {
     /// <summary>Whichever of these hosts died, every VM that is meant to would come back without a person.</summary>
     public bool Complete => !Observing && Hosts.Count > 0 && Hosts.All(host => host.Stranded == 0);
 
-    /// <summary>What the times go by, for people.</summary>
+    /// <summary>A sentence that explains the basis of the time estimates.</summary>
     public string Basis => PastFailovers switch
     {
         0 => "No failover is recorded yet, so times go by the timers and by recent starts. A guest's boot comes on top.",
@@ -20,11 +22,11 @@ public sealed record ForecastDto(bool Observing, int PastFailovers, IReadOnlyLis
     };
 }
 
-/// <summary>What would happen if this host died now.</summary>
+/// <summary>The predicted outcome if one host failed now.</summary>
 /// <param name="Host">The host.</param>
 /// <param name="Obstacle">Why nothing would fail over; null = nothing is in the way.</param>
-/// <param name="Caveat">What would be different after a pulled cord, or why its watchdog is unproven; null = nothing.</param>
-/// <param name="Vms">Those that would start, in that order; then those that would not run.</param>
+/// <param name="Caveat">How the outcome would differ after a pulled power cord, or why the watchdog is unproven; null = no caveat.</param>
+/// <param name="Vms">The VMs that would start, in that order; then those that would not run.</param>
 public sealed record HostForecastDto(string Host, string? Obstacle, string? Caveat, IReadOnlyList<VmForecastDto> Vms)
 {
     /// <summary>How many VMs would stay down although they are meant to come back.</summary>
@@ -55,15 +57,15 @@ public sealed record HostForecastDto(string Host, string? Obstacle, string? Cave
     }
 }
 
-/// <summary>What would become of one VM.</summary>
+/// <summary>The predicted outcome for one VM if its host failed.</summary>
 /// <param name="Vm">The VM.</param>
-/// <param name="Target">Where it would run; null = nowhere.</param>
-/// <param name="Seconds">The estimated time until its process runs there, without the guest's boot.</param>
-/// <param name="Reason">Why it would not run, or what it would wait for first; may be empty.</param>
-/// <param name="Intended">It would not run because it is configured so: without failover, or preemptible.</param>
+/// <param name="Target">Where the VM would run; null = nowhere.</param>
+/// <param name="Seconds">The estimated time until the VM's process runs there, without the guest's boot.</param>
+/// <param name="Reason">Why the VM would not run, or what it would wait for first; may be empty.</param>
+/// <param name="Intended">The VM would not run because it is configured so: without failover, or preemptible.</param>
 public sealed record VmForecastDto(string Vm, string? Target, double? Seconds, string Reason, bool Intended)
 {
-    /// <summary>How much of its writes it would lose at most, by starting on a replica. Left out of the JSON otherwise.</summary>
+    /// <summary>How much of the VM's writes it would lose at most, by starting on a replica. Left out of the JSON otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? LossSeconds { get; init; }
 }

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace ActorHa.Ports.Api;
 
-/// <summary>Every guest of the site, managed or not.</summary>
+/// <summary>Every guest of the cluster, managed or not.</summary>
 public sealed record GuestListDto(IReadOnlyList<ListedGuestDto> Guests)
 {
     /// <summary>VMs that were given back and that their hypervisor does not have yet, each with the host that is to define it.</summary>
@@ -10,15 +10,15 @@ public sealed record GuestListDto(IReadOnlyList<ListedGuestDto> Guests)
 }
 
 /// <summary>A guest, and whether it would be back after its host's death.</summary>
-/// <param name="Name">Its name in the cluster if it is managed; else its hypervisor's, which may be any text.</param>
-/// <param name="Driver">Its hypervisor.</param>
-/// <param name="Id">What that hypervisor calls it.</param>
-/// <param name="Key">Tells it from any other guest; its entry in <c>cluster.ignored</c>.</param>
-/// <param name="Host">Where it is; null = nowhere.</param>
-/// <param name="Running">Whether it has a process.</param>
-/// <param name="Managed">Whether the configuration names it.</param>
-/// <param name="Protection">Whether it would be back.</param>
-/// <param name="Reason">Why not, and what to do; may be empty.</param>
+/// <param name="Name">The guest's name in the cluster if it is managed; else its hypervisor's, which may be any text.</param>
+/// <param name="Driver">The guest's hypervisor.</param>
+/// <param name="Id">The guest's ID in its hypervisor.</param>
+/// <param name="Key">The guest's unique key, as used in <c>cluster.ignored</c>.</param>
+/// <param name="Host">Where the guest is; null = nowhere.</param>
+/// <param name="Running">Whether the guest has a process.</param>
+/// <param name="Managed">Whether the configuration names the guest.</param>
+/// <param name="Protection">Whether the guest would fail over.</param>
+/// <param name="Reason">Why the guest would not fail over, and the fix; may be empty.</param>
 public sealed record ListedGuestDto(
     string Name, string Driver, string Id, string Key, string? Host, bool Running, bool Managed, GuestProtection Protection, string Reason)
 {
@@ -53,13 +53,13 @@ public sealed record GuestFilesDto(IReadOnlyDictionary<string, string> Files, st
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Signature { get; init; }
 
-    /// <summary>What the hosts have found against a failover of its disks; null = nothing.</summary>
+    /// <summary>The problems that the hosts have found against a failover of the guest's disks; null = nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Warnings { get; init; }
 }
 
 /// <summary>Pauses a VM's health checks, or resumes them.</summary>
-/// <param name="Vm">Its name.</param>
+/// <param name="Vm">The VM's name.</param>
 /// <param name="ForSeconds">For how long; null = they are resumed.</param>
 /// <param name="Operator">The operator who gives the command.</param>
 public sealed record PauseChecksCommand(string Vm, long? ForSeconds, string Operator);

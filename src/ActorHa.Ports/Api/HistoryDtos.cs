@@ -6,12 +6,12 @@ namespace ActorHa.Ports.Api;
 /// <summary>A part of the journal, in rising order.</summary>
 /// <param name="Entries">The entries.</param>
 /// <param name="LastIndex">Newest entry that the member has seen: more may follow behind the last one given.</param>
-/// <param name="Next">What to ask for as <c>behind</c> to go on where this ends; null from agents that do not know it.</param>
+/// <param name="Next">The value of <c>behind</c> that requests the next page; null from agents that do not support it.</param>
 /// <param name="More">More entries fit: older ones, or, where <c>behind</c> or <c>after</c> was given, later ones.</param>
-/// <param name="Missing">What could not be looked at, and why; null = nothing.</param>
+/// <param name="Missing">The part of the history that could not be looked at, and why; null = nothing.</param>
 /// <param name="Chosen">
-/// Only what was asked for by <c>vm</c>, <c>host</c>, <c>kind</c>, <c>since</c> or <c>until</c>.
-/// An agent that does not know them gives all.
+/// True if the entries are filtered by <c>vm</c>, <c>host</c>, <c>kind</c>, <c>since</c> or <c>until</c>.
+/// An agent that does not support these filters returns all entries.
 /// </param>
 [method: JsonConstructor]
 public sealed record HistoryDto(
@@ -40,11 +40,11 @@ public sealed record HistoryDto(
 }
 
 /// <summary>One entry of the journal.</summary>
-/// <param name="Index">Its number.</param>
-/// <param name="When">When it was written, by its writer's clock.</param>
+/// <param name="Index">The entry's number.</param>
+/// <param name="When">When the entry was written, by its writer's clock.</param>
 /// <param name="Who">The member; with an operator's command <c>member (operator)</c>.</param>
 /// <param name="Command">The command or observation that led to the entry.</param>
-/// <param name="Because">Why it was decided.</param>
+/// <param name="Because">Why the entry was decided.</param>
 /// <param name="Evidence">On what grounds, one line each.</param>
 /// <param name="Events">The recorded events, one line each.</param>
 /// <param name="Learned">
@@ -69,7 +69,7 @@ public sealed record HistoryEntryDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DrillResultDto? Drill { get; init; }
 
-    /// <summary>Its part in an incident or a move, if it can have one. Agents before 0.4.0 do not send it.</summary>
+    /// <summary>The entry's part in an incident or a move, if it can have one. Agents before 0.4.0 do not send it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HistoryStepDto? Step { get; init; }
 
@@ -104,21 +104,21 @@ public sealed record HistoryEntryDto(
 public sealed record DrillResultDto(string Host, string Grade);
 
 /// <summary>The configuration in force.</summary>
-/// <param name="Number">Its number; 0 = none was applied yet, and <paramref name="Text"/> is empty.</param>
+/// <param name="Number">The configuration's number; 0 = none was applied yet, and <paramref name="Text"/> is empty.</param>
 /// <param name="Sha256">Hash of the text's UTF-8, lower-case hexadecimal.</param>
 /// <param name="Text">Self-contained HOCON.</param>
 public sealed record ConfigDto(long Number, string Sha256, [property: JsonConverter(typeof(LongTextConverter))] string Text);
 
-/// <summary>What a person should know before confirming that a host has no power.</summary>
+/// <summary>The facts that a person should know before confirming that a host has no power.</summary>
 /// <param name="Host">The host.</param>
 /// <param name="Open">A fence request is open; without one nothing can be confirmed.</param>
 /// <param name="Because">Why the request was made, or why nothing can be confirmed now.</param>
 /// <param name="Request">Number of the request; null = none.</param>
-/// <param name="Since">When it was made.</param>
-/// <param name="PowerReads">What the device says: <c>on</c>, <c>off</c>, <c>unknown: no answer for 40 s</c>.</param>
+/// <param name="Since">When the request was made.</param>
+/// <param name="PowerReads">The power state that the device reports: <c>on</c>, <c>off</c>, <c>unknown: no answer for 40 s</c>.</param>
 /// <param name="LastSignOfLifeMs">Age of the last sign of life, ms; null = none known.</param>
-/// <param name="Evidence">What else is known, one line each.</param>
-/// <param name="Vms">VMs that will start elsewhere at once; they run twice, and their disks are lost, if the host lives.</param>
+/// <param name="Evidence">Further evidence, one line each.</param>
+/// <param name="Vms">VMs that will start elsewhere at once; they run twice, and their disks are lost, if the host is running.</param>
 public sealed record FenceConfirmationDto(
     string Host,
     bool Open,

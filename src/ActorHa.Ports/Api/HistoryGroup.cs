@@ -3,17 +3,17 @@ using ActorHa.Core;
 namespace ActorHa.Ports.Api;
 
 /// <summary>The journal entries of one incident or one move, oldest first, or an entry that belongs to neither.</summary>
-/// <param name="Title">What happened; null for a single entry.</param>
+/// <param name="Title">The title of the incident or move; null for a single entry.</param>
 public sealed record HistoryGroup(string? Title)
 {
     private static readonly TimeSpan AroundMoveWithin = TimeSpan.FromSeconds(30);
 
     private readonly HashSet<string> _running = [];
 
-    /// <summary>Its entries.</summary>
+    /// <summary>The group's entries.</summary>
     public List<HistoryEntryDto> Entries { get; } = [];
 
-    /// <summary>The entry that says how it has ended.</summary>
+    /// <summary>The entry that says how the incident or move has ended.</summary>
     public HistoryEntryDto Outcome => Entries.FindLast(entry => entry.Step?.Kind != HistoryStepDto.AroundMove) ?? Entries[^1];
 
     /// <summary>Groups entries that are given oldest first. The group with the newest entry comes first.</summary>

@@ -8,7 +8,7 @@ namespace ActorHa.Ports.Api;
 [method: JsonConstructor]
 public sealed record HistoryStepDto(string Kind, string Subject)
 {
-    /// <summary>Of a proof: the VMs that it places, or lets wait; null otherwise.</summary>
+    /// <summary>If the entry proves a host off, the VMs that it places or leaves waiting; otherwise null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Vms { get; init; }
 
@@ -18,13 +18,13 @@ public sealed record HistoryStepDto(string Kind, string Subject)
     /// <summary>A host is to be fenced.</summary>
     public const string FenceRequested = "fence-requested";
 
-    /// <summary>A later step of that fence.</summary>
+    /// <summary>A later step of a fence.</summary>
     public const string Fence = "fence";
 
     /// <summary>A VM is to move.</summary>
     public const string MoveOrdered = "move-ordered";
 
-    /// <summary>A later step of that move.</summary>
+    /// <summary>A later step of a move.</summary>
     public const string Move = "move";
 
     /// <summary>A step on the way to a running VM.</summary>
@@ -33,6 +33,6 @@ public sealed record HistoryStepDto(string Kind, string Subject)
     /// <summary>The VM runs.</summary>
     public const string Running = "running";
 
-    /// <summary>Its guest answers.</summary>
+    /// <summary>The VM's guest answers.</summary>
     public const string Answers = "answers";
 }

@@ -4,7 +4,7 @@ namespace ActorHa.Ports.Api;
 /// <param name="List">Folder with the list of managed VMs that their hooks read.</param>
 /// <param name="Permits">The folder with the permits that the agent writes before its own starts.</param>
 /// <param name="Stale">Why the list is older than what the cluster knows; null when it is not.</param>
-/// <param name="Hypervisors">Those that this host has, bare QEMU apart.</param>
+/// <param name="Hypervisors">The hypervisors that this host has, bare QEMU apart.</param>
 public sealed record HooksDto(string List, string Permits, string? Stale, IReadOnlyList<HookDto> Hypervisors)
 {
     /// <summary>The hypervisor whose hook the agent installs by itself once the cluster is protected; null = none.</summary>
@@ -16,15 +16,15 @@ public sealed record HooksDto(string List, string Permits, string? Stale, IReadO
 
 /// <summary>One hypervisor of a host.</summary>
 /// <param name="Driver"><c>libvirt</c> or <c>proxmox</c>.</param>
-/// <param name="Installed">Its hook is there.</param>
+/// <param name="Installed">The hypervisor's hook is there.</param>
 /// <param name="On">The hypervisor asks the hook before every start of a managed VM.</param>
-/// <param name="Vms">Managed VMs that it could start.</param>
-/// <param name="Detail">Why it does not ask; empty when it does.</param>
+/// <param name="Vms">Managed VMs that the hypervisor could start.</param>
+/// <param name="Detail">Why the hypervisor does not ask; empty when it does.</param>
 public sealed record HookDto(string Driver, bool Installed, bool On, int Vms, string Detail)
 {
-    /// <summary>Why its hook cannot be installed, with the command that changes that; null = it can.</summary>
+    /// <summary>Why the hypervisor's hook cannot be installed, with the command that changes that; null = it can.</summary>
     public string? Obstacle { get; init; }
 
-    /// <summary>It does not guard the VMs yet, and will do so without a command once the cluster is protected.</summary>
+    /// <summary>The hook does not guard the VMs yet, and will do so without a command once the cluster is protected.</summary>
     public bool Due { get; init; }
 }

@@ -4,9 +4,9 @@ namespace ActorHa.Ports.Api;
 
 /// <summary>Asks a host to do something with the guest of <c>actorha selftest</c>. No request can name another guest.</summary>
 /// <param name="Host">The host that is asked.</param>
-/// <param name="Action">What it is to do.</param>
+/// <param name="Action">The requested action.</param>
 /// <param name="Storage">A storage of Proxmox VE, a storage pool of libvirt, or a directory.</param>
-/// <param name="Operator">Who runs the test.</param>
+/// <param name="Operator">The operator who runs the test.</param>
 public sealed record SelfTestRequest(string Host, SelfTestAction Action, string Storage, string Operator)
 {
     /// <summary>The test guest's name.</summary>
@@ -22,11 +22,11 @@ public sealed record SelfTestRequest(string Host, SelfTestAction Action, string 
     public string? Target { get; init; }
 }
 
-/// <summary>What a host can do for the self-test.</summary>
+/// <summary>The actions that a host performs for the self-test.</summary>
 [JsonConverter(typeof(WordConverter<SelfTestAction>))]
 public enum SelfTestAction
 {
-    /// <summary>Name its model, firmware and versions.</summary>
+    /// <summary>Name the host's model, firmware and versions.</summary>
     [JsonStringEnumMemberName("describe")]
     Describe,
 
@@ -66,7 +66,7 @@ public sealed record SelfTestAnswerDto
 }
 
 /// <summary>One write of the test guest.</summary>
-/// <param name="Sector">Where it is on the disk.</param>
+/// <param name="Sector">Where the record is on the disk.</param>
 /// <param name="Boot">A random number that the guest chooses when it boots.</param>
 /// <param name="Number">Counts the writes of that boot, from 1.</param>
 public sealed record TestRecordDto(int Sector, long Boot, long Number);

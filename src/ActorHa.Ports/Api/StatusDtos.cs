@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace ActorHa.Ports.Api;
 
-/// <summary>What one member knows of the cluster.</summary>
+/// <summary>The cluster's status, as one member sees it.</summary>
 /// <param name="Cluster">Name of the cluster.</param>
 /// <param name="Member">Name of the answering member.</param>
 /// <param name="Role"><c>host</c> or <c>witness</c>.</param>
@@ -12,7 +12,7 @@ namespace ActorHa.Ports.Api;
 /// <param name="Index">Newest entry that this member has seen.</param>
 /// <param name="ConfigNumber">Configuration in force; 0 = none was applied yet.</param>
 /// <param name="Maintenance">Whether the cluster is in maintenance.</param>
-/// <param name="Alarms">What needs a person, worst first.</param>
+/// <param name="Alarms">The active alarms, worst first.</param>
 /// <param name="Refusals">The blocked actions, with their reasons.</param>
 /// <param name="Members">All members, this one included, by name.</param>
 /// <param name="Vms">All VMs by name.</param>
@@ -46,14 +46,14 @@ public sealed record StatusDto(
     /// <summary>Hosts that have not yet given their VMs back after <c>actorha unprotect</c>; null outside observe mode.</summary>
     public IReadOnlyList<string>? GivingBack { get; init; }
 
-    /// <summary>What is happening while a host is away; null otherwise.</summary>
+    /// <summary>A summary of the outage while a host is down; null otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SituationDto? Situation { get; init; }
 
-    /// <summary>What to do if the other members do not return; null unless this is a host that has lost them all.</summary>
+    /// <summary>Advice on what to do if the other members do not return; null unless this is a host that has lost them all.</summary>
     public string? RecoveryAdvice { get; init; }
 
-    /// <summary>A shorter <c>suspect-after</c> that a week of this site's heartbeats would allow, ms; null = none.</summary>
+    /// <summary>A shorter <c>suspect-after</c> that a week of this cluster's heartbeats would allow, ms; null = none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? ProposedSuspectAfterMs { get; init; }
 
@@ -103,19 +103,19 @@ public sealed record StatusDto(
 public sealed record BeatsDto(long Sent, long Late, long Heard, IReadOnlyDictionary<string, long> Refused);
 
 /// <summary>Maintenance: nothing is started, stopped or fenced.</summary>
-/// <param name="On">It is on.</param>
+/// <param name="On">Whether maintenance is on.</param>
 /// <param name="Until">When it ends by itself; null = when somebody ends it.</param>
 public sealed record MaintenanceDto(bool On, DateTimeOffset? Until = null);
 
-/// <summary>Something that needs a person.</summary>
+/// <summary>A problem that needs an operator.</summary>
 /// <param name="Name">Name of the runbook page.</param>
-/// <param name="Because">What is wrong.</param>
+/// <param name="Because">A description of the problem.</param>
 /// <param name="Since">Since when.</param>
 public sealed record AlarmDto(string Name, string Because, DateTimeOffset? Since = null)
 {
     /// <summary>
-    /// What it is about, such as a host or a VM. With the name it identifies the alarm while the sentence changes. Known inside the
-    /// agent only; null where nothing but figures changes in the sentence.
+    /// The alarm's subject, such as a host or a VM. With the name it identifies the alarm while the text changes. Known inside the
+    /// agent only; null if only numbers change in the text.
     /// </summary>
     [System.Text.Json.Serialization.JsonIgnore]
     public string? Subject { get; init; }
@@ -127,22 +127,22 @@ public sealed record AlarmDto(string Name, string Because, DateTimeOffset? Since
 public sealed record RefusalDto(string Subject, string Because);
 
 /// <summary>One member, as the answering member sees it.</summary>
-/// <param name="Name">Its name.</param>
+/// <param name="Name">The member's name.</param>
 /// <param name="Role"><c>host</c> or <c>witness</c>.</param>
 /// <param name="Verdict">
 /// <c>alive</c>, <c>degraded</c>, <c>silent</c>, <c>agent-silent</c>, <c>powered-off</c>, <c>contradiction</c>, <c>unknown</c>.
 /// </param>
-/// <param name="Incarnation">Number of its boot; 0 = never joined.</param>
-/// <param name="Admitted">It may own VMs.</param>
-/// <param name="Closed">It has an open fence request.</param>
-/// <param name="Leaving">It is being shut down: it hands its VMs over and takes none.</param>
-/// <param name="Protection">Whether fencing it would work; null for a witness.</param>
-/// <param name="ConfigNumber">The configuration that it says it has; null = not heard.</param>
-/// <param name="BeatAgeMs">Age of its last valid heartbeat, ms; null = itself, or never heard.</param>
-/// <param name="MemoryUsedMb">Memory that its VMs take, MiB.</param>
-/// <param name="MemoryTotalMb">Memory that VMs may take, MiB.</param>
+/// <param name="Incarnation">Number of the member's boot; 0 = never joined.</param>
+/// <param name="Admitted">The member may own VMs.</param>
+/// <param name="Closed">The member has an open fence request.</param>
+/// <param name="Leaving">The host is shutting down: it hands its VMs over and accepts no new ones.</param>
+/// <param name="Protection">Whether fencing the member would work; null for a witness.</param>
+/// <param name="ConfigNumber">The configuration that the member says it has; null = not heard.</param>
+/// <param name="BeatAgeMs">Age of the member's last valid heartbeat, ms; null = itself, or never heard.</param>
+/// <param name="MemoryUsedMb">Memory that its VMs use, MiB.</param>
+/// <param name="MemoryTotalMb">Memory that VMs may use, MiB.</param>
 /// <param name="Fences">Fences within the window.</param>
-/// <param name="Standby">Who keeps it free of VMs; null = nobody.</param>
+/// <param name="Standby">The operator who put the host on standby; null = not on standby.</param>
 /// <param name="SyncMs">How long its etcd's disk took to sync a write, on the average of the last minute, ms; null = not known.</param>
 /// <param name="Off">The host's newest boot is proven to have ended, and the host has not joined since.</param>
 /// <param name="FenceRequest">The open fence request against it; null = none, or the member's version does not say.</param>
@@ -209,10 +209,10 @@ public sealed record MemberDto(
 }
 
 /// <summary>An open fence request and its phase.</summary>
-/// <param name="Number">Its number; the history repeats it.</param>
+/// <param name="Number">The request's number; the history repeats it.</param>
 /// <param name="State">
 /// <c>challenged</c>, <c>switching</c>, <c>disputed</c>, <c>challenged-again</c>, <c>half-proven</c>. No enumeration: a later version may
-/// have another word, and who does not know it can still read <paramref name="Detail"/>.
+/// add values. A client that does not know a value can still show <paramref name="Detail"/>.
 /// </param>
 /// <param name="Detail">The phase in plain words, with the member that executes the request.</param>
 /// <param name="Since">When fencing was requested; null = not known here.</param>
@@ -226,7 +226,7 @@ public sealed record FenceRequestDto(long Number, string State, string Detail, D
 /// <param name="RoundTripMs">Duration of the device's answer to the power question, ms.</param>
 /// <param name="Switched">When the device was last proven to have switched the host off; null = never, or not known here.</param>
 /// <param name="Drill">The newest drill: its grade and its age; null = none.</param>
-/// <param name="Checks">What each member that answered has found itself, by its name, where <c>actorha</c> has asked for it.</param>
+/// <param name="Checks">Each responding member's own check, by member name, if <c>actorha</c> has requested them.</param>
 [method: JsonConstructor]
 public sealed record ProtectionDto(
     bool Ready,
@@ -269,15 +269,15 @@ public sealed record ProtectionDto(
 }
 
 /// <summary>One VM.</summary>
-/// <param name="Name">Its name.</param>
+/// <param name="Name">The VM's name.</param>
 /// <param name="Priority">Higher first.</param>
-/// <param name="Wanted">False: an operator stopped it.</param>
-/// <param name="State">Where it stands.</param>
-/// <param name="Host">Its owner; null = none.</param>
+/// <param name="Wanted">False: an operator stopped the VM.</param>
+/// <param name="State">The VM's state.</param>
+/// <param name="Host">The VM's owner; null = none.</param>
 /// <param name="Epoch">Number of the ownership; 0 = never owned.</param>
-/// <param name="Since">Since when it is in this state.</param>
-/// <param name="Reason">Why it is so, in the decider's words.</param>
-/// <param name="MemoryMb">What it takes, MiB.</param>
+/// <param name="Since">Since when the VM is in this state.</param>
+/// <param name="Reason">The reason for the VM's state.</param>
+/// <param name="MemoryMb">The memory that the VM needs, MiB.</param>
 /// <param name="Failover">The VM fails over when its host is lost.</param>
 public sealed record VmDto(
     string Name,
@@ -300,17 +300,17 @@ public sealed record VmDto(
     public bool Blocked { get; init; }
 
     /// <summary>
-    /// Why it may run outside the cluster, as in "was migrated away from pve1, and no member has received it". A start command ends that
+    /// Why the VM may run outside the cluster, as in "was migrated away from pve1, and no member has received it". A start ends that
     /// state. Left out of the JSON otherwise, and by agents before 0.5.0.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Outside { get; init; }
 
-    /// <summary>Its host is down, and not yet proven off.</summary>
+    /// <summary>The VM's host is down, and not yet proven off.</summary>
     [JsonIgnore]
     public bool IsLost => this is { State: VmState.Waiting, Host: not null, Blocked: false };
 
-    /// <summary>The state in the one word that every view shows.</summary>
+    /// <summary>The name of the state, as every view shows it.</summary>
     [JsonIgnore]
     public string StateName => this switch
     {
@@ -327,32 +327,32 @@ public sealed record VmDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public MoveDto? Move { get; init; }
 
-    /// <summary>How its guest is, if it runs and has a health block. Left out of the JSON otherwise.</summary>
+    /// <summary>How the VM's guest is, if it runs and has a health block. Left out of the JSON otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public GuestDto? Guest { get; init; }
 
-    /// <summary>Its replicas, if it may fail over to one. Left out of the JSON otherwise.</summary>
+    /// <summary>The VM's replicas, if it may fail over to one. Left out of the JSON otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ReplicationDto? Replication { get; init; }
 }
 
 /// <summary>The health of a monitored guest.</summary>
-/// <param name="Answers">It has not failed, and its probes answer if it has any.</param>
-/// <param name="AnsweredAfterSeconds">How long its probes took to answer after it began to run; null if that is not known.</param>
-/// <param name="Failure">Why it counts as failed; null if it does not.</param>
+/// <param name="Answers">The guest has not failed, and its probes answer if it has any.</param>
+/// <param name="AnsweredAfterSeconds">How long the guest's probes took to answer after it began to run; null if that is not known.</param>
+/// <param name="Failure">Why the guest counts as failed; null if it does not.</param>
 public sealed record GuestDto(bool Answers, double? AnsweredAfterSeconds, string? Failure);
 
 /// <summary>A move of a VM that has not finished.</summary>
-/// <param name="Target">Where it goes; null while that is not known.</param>
+/// <param name="Target">Where the VM goes; null while that is not known.</param>
 /// <param name="IsMigrating">A live migration has begun.</param>
-/// <param name="Percent">How much of its memory is copied; null if that is not known.</param>
+/// <param name="Percent">How much of the VM's memory is copied; null if that is not known.</param>
 public sealed record MoveDto(string? Target, bool IsMigrating, int? Percent);
 
 /// <summary>The state of a VM.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<VmState>))]
 public enum VmState
 {
-    /// <summary>Not running, and not wanted.</summary>
+    /// <summary>The VM is not running, and is not meant to run.</summary>
     [JsonStringEnumMemberName("stopped")]
     Stopped,
 
@@ -367,7 +367,7 @@ public enum VmState
     [JsonStringEnumMemberName("assigned")]
     Assigned,
 
-    /// <summary>Its start is ordered.</summary>
+    /// <summary>The VM's start is ordered.</summary>
     [JsonStringEnumMemberName("starting")]
     Starting,
 

@@ -1,25 +1,25 @@
 namespace ActorHa.Ports.Api;
 
 /// <summary>A guest that the cluster does not manage, as its host last reported it.</summary>
-/// <param name="Driver">Its hypervisor.</param>
-/// <param name="Id">What that hypervisor calls it: a Proxmox VM's ID, a domain's name, a QEMU process's name.</param>
-/// <param name="Name">Its name for people. It is whatever text its owner gave it.</param>
-/// <param name="Running">Whether it has a process.</param>
+/// <param name="Driver">The guest's hypervisor.</param>
+/// <param name="Id">The guest's ID in its hypervisor: a Proxmox VM's ID, a domain's name, a QEMU process's name.</param>
+/// <param name="Name">The guest's name for people. It is whatever text its owner gave it.</param>
+/// <param name="Running">Whether the guest has a process.</param>
 public sealed record UnmanagedGuestDto(string Driver, string Id, string Name, bool Running)
 {
-    /// <summary>It is meant to be unprotected.</summary>
+    /// <summary>The guest is meant to be unprotected.</summary>
     public bool Ignored { get; init; }
 }
 
 /// <summary>Names the guests that are neither managed nor ignored, the same way everywhere.</summary>
 public static class UnprotectedGuests
 {
-    /// <summary>What to do about them.</summary>
+    /// <summary>The advice that is shown with unprotected guests.</summary>
     public const string Advice = "actorha vm add NAME protects one, actorha vm ignore NAME accepts it";
 
     private const int MaxNamed = 10;
 
-    /// <summary>Those of all hosts, as in "web (105) on pve1".</summary>
+    /// <summary>Lists the unprotected guests of all hosts, as in "web (105) on pve1".</summary>
     public static IReadOnlyList<string> Of(IEnumerable<MemberDto> members) =>
     [
         .. from member in members

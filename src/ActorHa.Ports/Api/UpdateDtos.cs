@@ -5,14 +5,14 @@ namespace ActorHa.Ports.Api;
 /// <summary>One step of <c>actorha cluster update</c> on a host.</summary>
 /// <param name="Host">The host.</param>
 /// <param name="Incarnation">The boot that is meant. A later boot refuses the request.</param>
-/// <param name="Action">What the host is to do.</param>
+/// <param name="Action">The requested action.</param>
 public sealed record UpdateRequest(string Host, long Incarnation, UpdateAction Action)
 {
     /// <summary>Between agents: the hosts' signature.</summary>
     public string? Signature { get; init; }
 }
 
-/// <summary>What a host is asked to do for an update.</summary>
+/// <summary>The actions that a host performs for an update.</summary>
 [JsonConverter(typeof(WordConverter<UpdateAction>))]
 public enum UpdateAction
 {
@@ -20,7 +20,7 @@ public enum UpdateAction
     [JsonStringEnumMemberName("show")]
     Show,
 
-    /// <summary>Start its update command, unless that is running.</summary>
+    /// <summary>Start the host's update command, unless that is running.</summary>
     [JsonStringEnumMemberName("run")]
     Run,
 
@@ -30,7 +30,7 @@ public enum UpdateAction
 }
 
 /// <summary>A host's answer to an <see cref="UpdateRequest"/>.</summary>
-/// <param name="Command">Its <c>member.update-command</c>; empty if it has none.</param>
+/// <param name="Command">The host's <c>member.update-command</c>; empty if it has none.</param>
 /// <param name="IsRunning">The command is running.</param>
 /// <param name="HasSucceeded">The command's last run in this boot has ended with exit code 0.</param>
 public sealed record UpdateStateDto(IReadOnlyList<string> Command, bool IsRunning, bool HasSucceeded)

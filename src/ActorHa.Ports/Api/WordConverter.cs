@@ -5,7 +5,7 @@ using System.Text.Json.Serialization;
 namespace ActorHa.Ports.Api;
 
 /// <summary>Converts an enum to and from its JSON name. Numbers are refused, so that a stray 7 cannot be taken for a command.</summary>
-/// <typeparam name="T">Its words stand in <see cref="JsonStringEnumMemberNameAttribute"/>.</typeparam>
+/// <typeparam name="T">The enum, whose JSON names are given by <see cref="JsonStringEnumMemberNameAttribute"/>.</typeparam>
 public sealed class WordConverter<T> : JsonConverter<T> where T : struct, Enum
 {
     private static readonly Dictionary<string, T> Values =

@@ -4,7 +4,7 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Setup.Checks;
 
 /// <summary>The input of the cluster-wide checks.</summary>
-/// <param name="Status">What this member knows.</param>
+/// <param name="Status">The cluster's status, as this member sees it.</param>
 /// <param name="Site">Each member's own report.</param>
 /// <param name="Config">The configuration in force.</param>
 /// <param name="Now">This machine's clock, when the reports came.</param>

@@ -5,7 +5,7 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Setup.Checks;
 
-/// <summary>What keeps this member from fencing, or this host from being fenced.</summary>
+/// <summary>Checks for anything that keeps this member from fencing, or this host from being fenced.</summary>
 public static class FenceChecks
 {
     /// <summary>The name of the findings about sleep.</summary>

@@ -8,7 +8,7 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Setup.Checks;
 
 /// <summary>The input of the checks of one member's machine.</summary>
-/// <param name="Host">Its files.</param>
+/// <param name="Host">The machine's files.</param>
 /// <param name="Name">The member.</param>
 /// <param name="Config">The cluster's configuration.</param>
 public sealed record CheckedMachine(LocalMachine Host, MemberName Name, ClusterConfig Config)
@@ -34,7 +34,7 @@ public sealed record CheckedMachine(LocalMachine Host, MemberName Name, ClusterC
     /// <summary>The cluster is in observe mode.</summary>
     public bool IsObserving { get; init; }
 
-    /// <summary>Its passwords; null if they are not known.</summary>
+    /// <summary>The member's passwords; null if they are not known.</summary>
     public SecretStore? Secrets { get; init; }
 
     /// <summary>The hosts whose fence devices it has tried in vain.</summary>
@@ -74,7 +74,7 @@ public sealed record CheckedMachine(LocalMachine Host, MemberName Name, ClusterC
         ? Directory.GetFileSystemEntries(Host.At(folder), pattern).Select(path => $"{folder}/{Path.GetFileName(path)}").Order()
         : [];
 
-    /// <summary>What defines a managed VM, with its file on any node of Proxmox VE.</summary>
+    /// <summary>The text that defines a managed VM, with its file on any node of Proxmox VE.</summary>
     internal string DefinitionOf(VmConfig vm) => ProxmoxGuestKind.Of(vm.Driver) is { } kind
         ? string.Concat(List("/etc/pve/nodes", "*").Select(node => Read($"{node}/{kind.Folder}/{vm.Definition}.conf")))
         : vm.Definition;

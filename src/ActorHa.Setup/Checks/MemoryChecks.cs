@@ -20,7 +20,7 @@ public static class MemoryChecks
 
     /// <summary>The VMs that have grown beyond their <c>memory</c>, which versions before 0.5.0 wrote for every guest.</summary>
     /// <param name="config">The configuration.</param>
-    /// <param name="described">What the hypervisor says of the VMs.</param>
+    /// <param name="described">The hypervisor's descriptions of the VMs.</param>
     public static IEnumerable<FindingDto> GrownVms(ClusterConfig config, IEnumerable<VmDescription> described) =>
         from real in described
         let vm = config.Vms.GetValueOrDefault(real.Vm)

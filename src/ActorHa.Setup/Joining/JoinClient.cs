@@ -11,12 +11,12 @@ public sealed class JoinClient(JoinToken token, int port = MemberAddress.JoinPor
     private readonly IPEndPoint _server = new(token.Server, port);
 
     /// <summary>Whom the token is for. This does not use it up.</summary>
-    /// <exception cref="SetupException">It is refused, or there is no answer.</exception>
+    /// <exception cref="SetupException">The token is refused, or there is no answer.</exception>
     public async Task<JoinOffer> AskAsync(CancellationToken cancel) =>
         (await ExchangeAsync([], cancel)).Offer ?? throw new SetupException($"{_server} has made no offer");
 
     /// <summary>Uses the token. Only a request with the same claim is answered again.</summary>
-    /// <exception cref="SetupException">It is refused, or there is no answer.</exception>
+    /// <exception cref="SetupException">The token is refused, or there is no answer.</exception>
     public async Task<MemberSetup> ClaimAsync(byte[] claim, CancellationToken cancel) =>
         (await ExchangeAsync(claim, cancel)).Setup ?? throw new SetupException($"{_server} has sent no settings");
 

@@ -19,9 +19,9 @@ internal sealed record JoinRequest(byte[] Secret, byte[] Claim, bool ChecksSigna
 /// <summary>Whom a token is for. It contains no secret.</summary>
 /// <param name="Cluster">The cluster's name.</param>
 /// <param name="Member">The new member.</param>
-/// <param name="IsWitness">It runs no VMs.</param>
+/// <param name="IsWitness">The member runs no VMs.</param>
 /// <param name="Now">The server's clock.</param>
-/// <param name="HasDashboard">It is to serve the dashboard.</param>
+/// <param name="HasDashboard">The member is to serve the dashboard.</param>
 public sealed record JoinOffer(string Cluster, MemberAddress Member, bool IsWitness, DateTimeOffset Now, bool HasDashboard = false);
 
 /// <summary>The server's response. At most one of its fields is set.</summary>

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 
 namespace ActorHa.Setup.Joining;
 
-/// <summary>What lets one machine join: where to ask, which CA must answer there, and a secret.</summary>
+/// <summary>The token that lets one machine join: where to ask, which CA must answer there, and a secret.</summary>
 /// <param name="Server">The member that has issued it.</param>
 /// <param name="Fingerprint">SHA-256 of the CA's certificate.</param>
 /// <param name="Secret">Random bytes.</param>
@@ -17,7 +17,7 @@ public sealed record JoinToken(IPAddress Server, byte[] Fingerprint, byte[] Secr
     private const int ChecksumBytes = 3, FixedBytes = SHA256.HashSizeInBytes + SecretBytes, MaxCharacters = 200;
 
     /// <summary>Reads what a person has pasted. Line breaks and spaces from a terminal are ignored.</summary>
-    /// <exception cref="SetupException">It is not a whole token.</exception>
+    /// <exception cref="SetupException">The text is not a whole token.</exception>
     public static JoinToken Parse(string text)
     {
         text = string.Concat(text.Where(c => !char.IsWhiteSpace(c)));

@@ -4,8 +4,8 @@ using System.Text.Json;
 
 namespace ActorHa.Setup.Joining;
 
-/// <param name="Member">Whom it is for.</param>
-/// <param name="IsWitness">That member runs no VMs.</param>
+/// <param name="Member">Whom the token is for.</param>
+/// <param name="IsWitness">The member runs no VMs.</param>
 /// <param name="SecretHash">SHA-256 of its secret.</param>
 /// <param name="Expires">When the token expires.</param>
 /// <param name="ClaimHash">SHA-256 of the claim of the machine that has used it; empty while it is unused.</param>
@@ -61,7 +61,7 @@ public sealed class JoinTokenStore(SetupFiles files, TimeProvider time)
         }
         catch (Exception e) when (e is IOException or JsonException)
         {
-            // It was just revoked, or is damaged: nobody joins with it.
+            // The token was just revoked, or is damaged: nobody joins with it.
             return null;
         }
     }

@@ -7,7 +7,7 @@ using ActorHa.Setup.Joining;
 
 namespace ActorHa.Setup.Secrets;
 
-/// <summary>What one member gets in a rotation. Its own key stays, so that each step replaces single files.</summary>
+/// <summary>The secrets that one member gets in a rotation. Its own key stays, so that each step replaces single files.</summary>
 /// <param name="Authority">The new CA; its key is empty on a witness.</param>
 /// <param name="Certificate">This member's new certificate.</param>
 /// <param name="HeartbeatKey">In hexadecimal.</param>

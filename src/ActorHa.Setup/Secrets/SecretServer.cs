@@ -6,8 +6,8 @@ using ActorHa.Setup.Joining;
 
 namespace ActorHa.Setup.Secrets;
 
-/// <summary>What a member asks a host for. Without either, its renewed certificate.</summary>
-/// <param name="Rotation">Its secrets for the rotation to this key.</param>
+/// <summary>A member's request to a host for a secret. With neither field set, it asks for the member's renewed certificate.</summary>
+/// <param name="Rotation">The member's secrets for the rotation to this key.</param>
 /// <param name="Password">The password of this name.</param>
 internal sealed record SecretRequest(string? Rotation = null, string? Password = null);
 

@@ -4,8 +4,8 @@ using ActorHa.Hooks;
 namespace ActorHa.Setup.Watchdogs;
 
 /// <summary>A watchdog as sysfs describes it. Reading that never touches its timer.</summary>
-/// <param name="Path">Its device.</param>
-/// <param name="Identity">Its driver's name for it.</param>
+/// <param name="Path">The watchdog's device.</param>
+/// <param name="Identity">The name that the watchdog's driver reports.</param>
 /// <param name="Nowayout">The timer is known to be unstoppable.</param>
 /// <param name="IsRunning">The timer runs, or its state is unknown.</param>
 public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout, bool IsRunning)

@@ -48,7 +48,7 @@ public sealed class WatchdogSetup(LocalMachine host)
 
     /// <summary>Frees the device, and loads the driver with nowayout, now and before each start of the agent.</summary>
     /// <returns>The watchdog; null if it is usable only after a reboot.</returns>
-    /// <exception cref="SetupException">It cannot be done.</exception>
+    /// <exception cref="SetupException">The watchdog cannot be set up.</exception>
     public KernelWatchdog? Apply(string driver)
     {
         if (Proxmox.WhyNeeded() is { } needed) throw new SetupException(needed);

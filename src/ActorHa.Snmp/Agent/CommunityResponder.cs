@@ -4,7 +4,7 @@ using ActorHa.Snmp.Wire;
 namespace ActorHa.Snmp.Agent;
 
 /// <summary>A community that an agent answers to.</summary>
-/// <param name="Community">Version and word.</param>
+/// <param name="Community">The SNMP version and the community string.</param>
 /// <param name="MayWrite">Whether its SETs are taken.</param>
 public sealed record AgentCommunity(Community Community, bool MayWrite);
 

@@ -19,12 +19,12 @@ public sealed class SnmpAgent : IAsyncDisposable
     /// <summary>Binds the socket at once: a port that is taken throws <see cref="SocketException"/> here.</summary>
     /// <param name="listen">Address and port; port 0 takes a free one, see <see cref="LocalEndPoint"/>.</param>
     /// <param name="engine">The engine's name.</param>
-    /// <param name="boots">Its boots, 1 or more; see <see cref="EngineBoots"/>.</param>
-    /// <param name="users">Who may ask.</param>
+    /// <param name="boots">The engine's boot count, 1 or more; see <see cref="EngineBoots"/>.</param>
+    /// <param name="users">The users that may ask.</param>
     /// <param name="tree">The objects to expose.</param>
     /// <param name="time">The engine's clock (monotonic).</param>
     /// <param name="mayAnswer">Asked before each datagram is processed, with its sender; may wait; false swallows it.</param>
-    /// <param name="communities">Who may ask without a signature, by v1 and v2c; nobody where left out.</param>
+    /// <param name="communities">The communities that may ask without a signature, by v1 and v2c; nobody where left out.</param>
     /// <param name="late">The delay of each response, to simulate a slow network. Other requests do not wait for it.</param>
     public SnmpAgent(
         IPEndPoint listen, EngineId engine, int boots, IReadOnlyList<AgentUser> users, IMibTree tree,

@@ -18,7 +18,7 @@ public enum DropReason
     /// <summary>Wrong signature.</summary>
     WrongDigest,
 
-    /// <summary>It could not be decrypted.</summary>
+    /// <summary>The message could not be decrypted.</summary>
     DecryptionError,
 
     /// <summary>Older than the time window allows.</summary>

@@ -4,7 +4,7 @@ using ActorHa.Snmp.Security;
 namespace ActorHa.Snmp.Manager;
 
 /// <summary>One request with all its attempts. Its ids are random, so a response to an earlier request cannot match.</summary>
-/// <param name="type">Its kind.</param>
+/// <param name="type">The request's kind.</param>
 /// <param name="binds">Names, with values where it writes.</param>
 /// <param name="at">The moment that the message must carry.</param>
 /// <param name="once">Of a GetBulk: how many names from the first are asked for one row (non-repeaters).</param>
@@ -20,7 +20,7 @@ internal sealed class PendingSnmpRequest(PduType type, IReadOnlyList<VarBind> bi
 
     public IReadOnlyList<VarBind> Binds => Pdu.Binds;
 
-    /// <summary>What is asked, with its own request id.</summary>
+    /// <summary>The request's PDU, with its own request id.</summary>
     public Pdu Pdu { get; } = new(type, RandomId(), once, rounds, binds);
 
     /// <summary>The moment that the message must carry, however late it is sent; null = the device's time by now.</summary>
@@ -49,7 +49,7 @@ internal sealed class PendingSnmpRequest(PduType type, IReadOnlyList<VarBind> bi
     public long? AnsweredTryAt { get; set; }
 
     /// <summary>Draws a message id for a try.</summary>
-    /// <param name="step">What it asks.</param>
+    /// <param name="step">The step that this attempt performs.</param>
     /// <param name="at">When it is built, on the session's clock.</param>
     /// <param name="earliest">The least time that an answer to this very try can tell; null where nothing is known of it.</param>
     public int Try(Step step, long at, EngineMoment? earliest = null)

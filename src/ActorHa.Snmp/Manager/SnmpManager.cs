@@ -27,8 +27,8 @@ public sealed class SnmpManager : IAsyncDisposable
     // The start time of the first request that has gone unanswered since the last response.
     private long? _unansweredSince;
 
-    /// <param name="device">Where it listens.</param>
-    /// <param name="user">Who asks, and how it signs.</param>
+    /// <param name="device">Where the device listens.</param>
+    /// <param name="user">The SNMPv3 user, with its authentication settings.</param>
     /// <param name="firstRetry">
     /// Silence before a request is repeated; doubles with each try up to 1 s; twice the last answer's time where the device is slower.
     /// </param>

@@ -55,7 +55,7 @@ internal sealed class UsmSession(UsmUser user, TimeProvider time) : IManagerSess
     private DatagramOutcome Unsigned(PendingSnmpRequest question, PendingSnmpRequest.Step step, V3Message message, Pdu pdu)
     {
         var report = UsmStats.Read(pdu.Binds);
-        // A SET that was sent is not sent again on the word of a report that anybody may have sent.
+        // A SET that was sent is not sent again because of a report that anybody may have sent.
         var mayAskAgain = question.At is null && !(question.Type == PduType.Set && step == PendingSnmpRequest.Step.Request);
         if (report == UsmReport.UnknownEngineId && mayAskAgain)
         {

@@ -1,7 +1,7 @@
 namespace ActorHa.Snmp.Security;
 
 /// <summary>
-/// What a manager knows of a device's clock (RFC 3414 section 2.3): learnt from authenticated messages only, carried on
+/// A manager's estimate of a device's clock (RFC 3414 section 2.3): learnt from authenticated messages only, carried on
 /// by the monotonic clock between them.
 /// </summary>
 internal sealed class EngineClock(EngineId engine, TimeProvider time)

@@ -21,7 +21,7 @@ public enum UsmReport
     /// <summary>The signature is wrong: another password or protocol.</summary>
     WrongDigest = 5,
 
-    /// <summary>It could not be decrypted.</summary>
+    /// <summary>The message could not be decrypted.</summary>
     DecryptionError = 6,
 }
 

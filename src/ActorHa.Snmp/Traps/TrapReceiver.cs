@@ -13,7 +13,7 @@ public sealed record TrapHeard(SnmpVersion Version, Notification What, EngineMom
 
 /// <summary>The users and communities that a trap receiver accepts.</summary>
 /// <param name="Engine">The receiver's own engine: informs are signed with keys made for it.</param>
-/// <param name="Boots">Its boots, 1 or more; see <see cref="Agent.EngineBoots"/>.</param>
+/// <param name="Boots">The engine's boots, 1 or more; see <see cref="Agent.EngineBoots"/>.</param>
 /// <param name="Users">Users of SNMPv3, each at its own level and no other.</param>
 /// <param name="Communities">Communities of v1 and v2c.</param>
 public sealed record TrapUsers(EngineId Engine, int Boots, IReadOnlyList<UsmUser> Users, IReadOnlyList<Community> Communities)

@@ -19,7 +19,7 @@ public sealed class TrapSender : IDisposable
 
     /// <summary>SNMPv3: the sender's engine and time count, the user's level is the trap's.</summary>
     /// <param name="to">The receiver.</param>
-    /// <param name="user">Who signs.</param>
+    /// <param name="user">The user whose keys sign the traps.</param>
     /// <param name="now">The sender's engine and its time by now.</param>
     public TrapSender(IPEndPoint to, UsmUser user, Func<EngineMoment> now) : this(to, trap => Encode(user, now(), trap))
     {

@@ -21,8 +21,8 @@ internal enum MessageFlags
 
 /// <summary>The USM fields of a message, as received and not yet verified (RFC 3414 section 2.4).</summary>
 /// <param name="Engine">Id of the engine whose keys and clock count; empty in a discovery.</param>
-/// <param name="Boots">Its boots.</param>
-/// <param name="Seconds">Its time since boot.</param>
+/// <param name="Boots">The engine's boots.</param>
+/// <param name="Seconds">The engine's time since boot.</param>
 /// <param name="User">User name.</param>
 /// <param name="Mac">The signature.</param>
 /// <param name="Salt">Of the encryption.</param>

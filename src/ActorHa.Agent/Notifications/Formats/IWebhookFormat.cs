@@ -16,7 +16,7 @@ public interface IWebhookFormat
     WebhookMessage Compose(Notice notice, NotifyConfig channel);
 }
 
-/// <summary>What is posted.</summary>
+/// <summary>The content of a webhook's POST request.</summary>
 public sealed record WebhookMessage(string ContentType, string Body)
 {
     /// <summary>Further headers.</summary>

@@ -138,7 +138,7 @@ internal static class ConfigCommands
 
     private sealed record Difference(long Number, IReadOnlyList<string> Lines, string Text, RunningVmImpact Running)
     {
-        /// <summary>Null for a file without a mark.</summary>
+        /// <summary>Null for a file without a version header.</summary>
         public ConfigFileOrigin? Origin { get; init; }
     }
 

@@ -4,10 +4,10 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Commands;
 
-/// <summary>Whether a file that began as a copy of the configuration has missed changes that were made from elsewhere.</summary>
+/// <summary>Detects whether applying a configuration file would undo changes made to the cluster since the file was exported.</summary>
 /// <param name="Mark">The file's header, which names the configuration that it was copied from.</param>
-/// <param name="Place">Its member and path.</param>
-/// <param name="Undone">What it would do to keys that were changed from elsewhere.</param>
+/// <param name="Place">The file's location, as <c>member:path</c>.</param>
+/// <param name="Undone">The file's changes to keys that were also changed in the cluster.</param>
 /// <param name="Problem">A description of the problem that follows the words "the file".</param>
 internal sealed record ConfigFileOrigin(ConfigVersionHeader Mark, string Place, IReadOnlyList<ConfigChange> Undone, string Problem)
 {
@@ -25,7 +25,10 @@ internal sealed record ConfigFileOrigin(ConfigVersionHeader Mark, string Place, 
         return new(mark, place, undone, $"would undo changes that were made from elsewhere since configuration {origin.Number}");
     }
 
-    /// <summary>The text for the journal, by which the next application of the same file is recognised.</summary>
+    /// <summary>
+    /// Replaces the text's header with one that records the source file, so that the file is recognised when it is applied again. No
+    /// cryptographic signature is involved.
+    /// </summary>
     public string Sign(string text) => $"{Mark.AppliedFrom(Place)}\n{ConfigVersionHeader.Without(text)}";
 
     public int Refuse(CommandContext call, string file)

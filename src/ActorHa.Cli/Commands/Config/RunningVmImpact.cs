@@ -3,7 +3,7 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Commands;
 
-/// <summary>What a new configuration does to virtual machines that run at this moment.</summary>
+/// <summary>The effect of a new configuration on the running VMs.</summary>
 /// <param name="Stopped">The VMs that the new configuration lacks, and that will be stopped.</param>
 /// <param name="Lines">The explanation for the operator.</param>
 internal sealed record RunningVmImpact(IReadOnlyList<VmName> Stopped, IReadOnlyList<string> Lines)

@@ -35,7 +35,7 @@ public sealed record HistoryForm(string Vm, string Host, string Kind, string Per
             choices.Any(c => c.Key == Text(key)) ? Text(key) : "";
     }
 
-    /// <summary>What to ask the agent for.</summary>
+    /// <summary>Builds the filter for the history query to the agent.</summary>
     public HistoryFilter Filter(DateTimeOffset now) =>
         new(OrNull(Vm), OrNull(Host), OrNull(Kind), Period.Length > 0 ? now.AddHours(-int.Parse(Period)) : null, Before);
 

@@ -26,7 +26,7 @@ public sealed record FenceAgentStamp(long TakenAt) : SwitchStamp
 
     /// <summary>Sends a power-off command, unless the stamp is too old.</summary>
     /// <param name="stamp">The stamp.</param>
-    /// <param name="time">Its clock.</param>
+    /// <param name="time">The stamp's clock.</param>
     /// <param name="send">Sends the command. It must ask the given function once its process waits for its input.</param>
     internal static async Task<SwitchAnswer> WithinAsync(SwitchStamp? stamp, TimeProvider time, Func<Func<bool>, Task<SwitchAnswer>> send)
     {

@@ -23,10 +23,10 @@ internal enum FenceProgramOutcome
 }
 
 /// <summary>The result of one run of a fence agent or of ipmitool.</summary>
-/// <param name="End">How it ended.</param>
+/// <param name="End">How the program ended.</param>
 /// <param name="ExitCode">The exit code; -1 if there is none.</param>
-/// <param name="Output">Its standard output; may hold secrets until it went through a <see cref="SecretRedactor"/>.</param>
-/// <param name="Errors">Its standard error; likewise.</param>
+/// <param name="Output">The program's standard output; may hold secrets until it went through a <see cref="SecretRedactor"/>.</param>
+/// <param name="Errors">The program's standard error; likewise.</param>
 /// <param name="Why">The reason, if the program did not exit by itself.</param>
 /// <param name="Gone">Ends when the agent and all that it started are gone.</param>
 internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, string Output, string Errors, string Why, Task Gone)

@@ -27,9 +27,9 @@ internal sealed class JsonEndpoint : IDisposable
     private readonly HttpClient _http;
     private readonly FenceDeviceTls? _tls;
 
-    /// <param name="address">Its scheme, address and port.</param>
+    /// <param name="address">The device's scheme, address and port.</param>
     /// <param name="options">The device's options, which say how its certificate is trusted.</param>
-    /// <exception cref="FormatException">One of them is wrong.</exception>
+    /// <exception cref="FormatException">An option is invalid.</exception>
     public JsonEndpoint(Uri address, IReadOnlyDictionary<string, string> options)
     {
         _tls = address.Scheme == Uri.UriSchemeHttps ? new(options) : null;

@@ -35,8 +35,8 @@ internal interface IGuestHandle : IDisposable
 }
 
 /// <summary>A running guest, for the inventory.</summary>
-/// <param name="Pid">Its main process.</param>
-/// <param name="Claimed">What its hypervisor says of it; null if it has no name.</param>
+/// <param name="Pid">The guest's main process.</param>
+/// <param name="Claimed">The hypervisor's description of the guest; null if it has no name.</param>
 /// <param name="Name">The name that it shows by itself; null = none.</param>
 /// <param name="Disks">The disks that it shows by itself.</param>
 /// <param name="MemoryMb">The memory that it shows by itself, MiB; 0 = none.</param>

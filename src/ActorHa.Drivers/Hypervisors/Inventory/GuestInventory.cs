@@ -18,7 +18,7 @@ internal sealed class GuestInventory(IReadOnlyList<IGuestInventory> backends)
     private readonly GuestDiskIds _diskIds = new(new StorageSystem());
 
     /// <summary>The guests, sorted by key; null while one hypervisor's have never been read.</summary>
-    /// <param name="processes">What a scan has just found.</param>
+    /// <param name="processes">The processes that a scan has just found.</param>
     /// <param name="managed">The cluster's VMs.</param>
     internal async Task<IReadOnlyList<HostGuest>?> ListAsync(
         List<ScannedGuest> processes, IReadOnlyDictionary<VmName, VmDefinition> managed)

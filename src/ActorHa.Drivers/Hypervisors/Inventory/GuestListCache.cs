@@ -30,7 +30,7 @@ internal sealed class GuestListCache
         _reader = new SingleFlightWorker<bool>(Read);
     }
 
-    /// <summary>Its guests; null while they have never been read.</summary>
+    /// <summary>The hypervisor's guests; null while they have never been read.</summary>
     /// <param name="unmanaged">The processes of its unmanaged guests.</param>
     internal async Task<IReadOnlyList<HostGuest>?> AskAsync(HashSet<int> unmanaged)
     {

@@ -199,7 +199,7 @@ internal sealed class LibvirtMigration(
     private static string NameOf(VmProcess process) => process.Id ?? process.Vm.Value;
 
     /// <summary>
-    /// Whether libvirt had the target's word that the copy is complete. Otherwise it may have resumed the guest before the process ended,
+    /// Whether libvirt had the target's confirmation of a complete copy. Otherwise it may have resumed the guest before the process ended,
     /// and the target's copy would be out of date.
     /// </summary>
     internal bool IsConfirmed(VmProcess process) => IsConfirmed(StatusOf(process) ?? Followed(process));

@@ -7,7 +7,7 @@ namespace ActorHa.Drivers.Hypervisors.Migration;
 internal static class HostProcessor
 {
     /// <summary>
-    /// Its model, and a digest of its features. The clock rate in the model's name does not matter, so the name is left out.
+    /// The processor's model, and a digest of its features. The clock rate in the model's name does not matter, so the name is left out.
     /// </summary>
     internal static string Read()
     {

@@ -28,7 +28,7 @@ internal interface IMigrationBackend
     /// <summary>
     /// Source: copies the guest. When <paramref name="abort"/> is cancelled, it aborts the copy and returns when that is over.
     /// </summary>
-    /// <param name="vm">Its process.</param>
+    /// <param name="vm">The VM's process.</param>
     /// <param name="order">The step.</param>
     /// <param name="socket">The Unix socket at which the tunnel begins; empty without one.</param>
     /// <param name="progress">Receives the percentage that has been copied.</param>
@@ -47,7 +47,7 @@ internal interface IMigrationBackend
     /// <summary>
     /// Source: aborts a migration that is under way, also one that an earlier agent process has begun, and waits for its end.
     /// </summary>
-    /// <param name="vm">Its process.</param>
+    /// <param name="vm">The VM's process.</param>
     /// <param name="mayResume">The journal excludes the hand-over: a guest that is paused after a complete copy is resumed.</param>
     Task AbortAsync(WatchedVm vm, bool mayResume);
 }

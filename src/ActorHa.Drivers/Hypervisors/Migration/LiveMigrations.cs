@@ -229,7 +229,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     private sealed record Offer(string Fingerprint, string Processor, string Machine);
 
     /// <param name="Address">Where the target listens; empty = at all its addresses.</param>
-    /// <param name="Port">Its TCP port.</param>
+    /// <param name="Port">The target's TCP port.</param>
     /// <param name="Fingerprint">The fingerprint of the target's tunnel certificate.</param>
     /// <param name="ResumesDirectly">Whether the target supports <see cref="DirectResumeProtocol"/>. Members before 0.4.0 do not.</param>
     private sealed record Endpoint(string Address, int Port, string Fingerprint, bool ResumesDirectly);

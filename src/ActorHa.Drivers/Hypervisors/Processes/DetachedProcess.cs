@@ -21,7 +21,7 @@ internal static class DetachedProcess
     /// <exception cref="Win32Exception">The program could not be executed; its code is errno.</exception>
     internal static int Start(string program, IReadOnlyList<string> arguments, string logFile) => Start(program, arguments, logFile, []);
 
-    /// <param name="program">Its path.</param>
+    /// <param name="program">The program's path.</param>
     /// <param name="arguments">The program's arguments.</param>
     /// <param name="logFile">The file for its standard output and error.</param>
     /// <param name="environment">Variables of its environment, <c>NAME=value</c>, beside those that every program gets.</param>

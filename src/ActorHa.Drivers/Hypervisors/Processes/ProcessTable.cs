@@ -81,7 +81,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
             && Encoding.UTF8.GetString(name).StartsWith(QemuProcessArguments.NameMark, StringComparison.Ordinal);
     }
 
-    /// <summary>One process; null where it is gone or no VM.</summary>
+    /// <summary>Reads one process; null where it is gone or no VM.</summary>
     /// <exception cref="IOException">The table could not be read (out of descriptors): nothing is known.</exception>
     internal VmProcess? Look(int pid)
     {

@@ -3,7 +3,9 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
 /// <summary>A VM's process, as read from the process table.</summary>
-/// <param name="QmpSocket">Its QMP socket; null if ActorHa did not start it, because the socket then belongs to another program.</param>
+/// <param name="QmpSocket">
+/// The VM's QMP socket; null if ActorHa did not start it, because the socket then belongs to another program.
+/// </param>
 /// <param name="Images">Files that its arguments name as images.</param>
 internal sealed record VmProcess(VmName Vm, Epoch? Epoch, int Pid, string? QmpSocket, IReadOnlyList<string> Images)
 {

@@ -188,8 +188,8 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     protected abstract bool RunsByOurStart(string id);
 
     /// <summary>Describes the remains of a guest whose main process has exited; null if there are none.</summary>
-    /// <param name="id">Its ID.</param>
-    /// <param name="file">Its configuration; null if that cannot be read.</param>
+    /// <param name="id">The guest's ID.</param>
+    /// <param name="file">The guest's configuration; null if that cannot be read.</param>
     /// <param name="cancel">Ends the waiting.</param>
     protected abstract Task<string?> WhyLeftAsync(string id, VmFile? file, CancellationToken cancel);
 

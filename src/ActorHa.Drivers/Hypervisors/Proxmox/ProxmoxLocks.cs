@@ -56,7 +56,7 @@ internal sealed class ProxmoxLocks(
 
     /// <summary>Removes the lock from a configuration on this node. Returns null, or why the lock stays.</summary>
     /// <param name="id">The VM's number.</param>
-    /// <param name="file">Its configuration.</param>
+    /// <param name="file">The VM's configuration.</param>
     /// <param name="holder">The node that set the lock: this one, or one that is proven off.</param>
     internal StartRefusal? Remove(string id, VmFile file, MemberName holder)
     {

@@ -29,7 +29,7 @@ internal sealed class SavedMemoryGuard(ProxmoxClusterFiles files, Func<string, s
 
     /// <summary>Before a start of ours: discards memory that may be out of date. Null, or why the VM must not start.</summary>
     /// <param name="id">The VM's number.</param>
-    /// <param name="file">Its configuration, before any lock was removed.</param>
+    /// <param name="file">The VM's configuration, before any lock was removed.</param>
     /// <param name="isVouchedFor">See <see cref="Ports.StartOrder.RestoresMemory"/>.</param>
     internal StartRefusal? Prepare(string id, VmFile file, bool isVouchedFor)
     {

@@ -30,7 +30,7 @@ internal sealed class QemuMigration(
     /// <inheritdoc/>
     public bool WaitsAtSwitchover => true;
 
-    /// <summary>QEMU's word for what the guest is doing; null if it does not answer.</summary>
+    /// <summary>The guest's run state as QEMU names it; null if QEMU does not answer.</summary>
     internal static async Task<string?> StatusAsync(QmpConnection qmp, CancellationToken cancel) =>
         Text(await qmp.AskAsync("query-status", cancel), "status");
 

@@ -9,7 +9,7 @@ public sealed record QemuOptions
     public required MemberName Host { get; init; }
 
     /// <summary>
-    /// Directory for what lives as long as a VM process: <c>DIR/&lt;vm&gt;/{qmp.sock,pid,qemu.log}</c>. Must not survive a boot
+    /// Directory for the runtime files of a VM process: <c>DIR/&lt;vm&gt;/{qmp.sock,pid,qemu.log}</c>. Must not survive a boot
     /// (<c>/run</c>), must be the same for each agent of this host, and short: a socket's path has at most 107 bytes.
     /// </summary>
     public required string RuntimeDirectory { get; init; }

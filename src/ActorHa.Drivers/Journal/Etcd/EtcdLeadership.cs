@@ -91,10 +91,10 @@ public sealed record LeaderReport(MemberName? Leader, ulong Term, bool Sure, Imm
 /// <summary>Answer of one etcd member to a status call; fields of <c>etcdserverpb.StatusResponse</c>.</summary>
 /// <param name="Member">The member.</param>
 /// <param name="Answered">Whether the member has answered. If not, all numbers are 0.</param>
-/// <param name="Detail">Its own complaints (no leader, NOSPACE, CORRUPT), or why there is no answer; empty = well.</param>
-/// <param name="MemberId">etcd's id of it.</param>
+/// <param name="Detail">The member's own complaints (no leader, NOSPACE, CORRUPT), or why there is no answer; empty = well.</param>
+/// <param name="MemberId">etcd's id of the member.</param>
 /// <param name="LeaderId">The ID of the leader that the member knows; 0 = none.</param>
-/// <param name="Term">Its Raft term.</param>
+/// <param name="Term">The member's Raft term.</param>
 /// <param name="RaftIndex">Index of its newest committed Raft entry.</param>
 /// <param name="RaftApplied">Index of its newest applied Raft entry.</param>
 /// <param name="Version">etcd's version.</param>

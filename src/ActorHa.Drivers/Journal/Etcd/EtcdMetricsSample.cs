@@ -4,7 +4,7 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>One reading of an etcd member's metrics. The counters run since its start.</summary>
-/// <param name="Version">Its version.</param>
+/// <param name="Version">The member's version.</param>
 /// <param name="Leads">Whether the member is the leader.</param>
 /// <param name="Bytes">Size of its database.</param>
 /// <param name="Syncs">Syncs of its log.</param>

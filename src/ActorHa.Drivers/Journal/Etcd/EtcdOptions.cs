@@ -60,5 +60,5 @@ public sealed record EtcdEndpoint(MemberName Name, Uri Address)
 /// </summary>
 /// <param name="CaFile">The CA's certificate; the only trusted root.</param>
 /// <param name="CertFile">This member's certificate (usage clientAuth).</param>
-/// <param name="KeyFile">Its private key.</param>
+/// <param name="KeyFile">The certificate's private key.</param>
 public sealed record EtcdTls(string CaFile, string CertFile, string KeyFile);

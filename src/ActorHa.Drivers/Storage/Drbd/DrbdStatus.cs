@@ -3,8 +3,8 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Storage.Drbd;
 
 /// <summary>A resource as <c>drbdsetup events2 --now</c> shows it, in DRBD 8.4 and 9.</summary>
-/// <param name="Copy">Its state; whether it is guarded is not known from this.</param>
-/// <param name="Devices">Its volumes, such as <c>drbd0</c>.</param>
+/// <param name="Copy">The resource's state; whether it is guarded is not known from this.</param>
+/// <param name="Devices">The resource's volumes, such as <c>drbd0</c>.</param>
 /// <param name="CanHaveQuorum">Whether this is DRBD 9, which supports quorum.</param>
 internal sealed record DrbdStatus(ReplicaCopy Copy, IReadOnlyList<string> Devices, bool CanHaveQuorum)
 {

@@ -5,8 +5,8 @@ using ActorHa.Drivers.Storage.Lvm;
 namespace ActorHa.Drivers.Storage.Ext4;
 
 /// <summary>A file system that a host mounts for a container.</summary>
-/// <param name="Name">Its volume.</param>
-/// <param name="Path">Its file or device; null if only the hypervisor can map it.</param>
+/// <param name="Name">The file system's volume.</param>
+/// <param name="Path">The file system's file or device; null if only the hypervisor can map it.</param>
 internal sealed record Ext4Volume(string Name, string? Path);
 
 /// <summary>

@@ -4,8 +4,8 @@ namespace ActorHa.Drivers.Storage.Lvm;
 
 /// <summary>A logical volume as <c>lvs</c> lists it on this host. lvs(8) and vgs(8) explain the attributes.</summary>
 /// <param name="Id">The ID that the device mapper gives it.</param>
-/// <param name="Attributes">Its <c>lv_attr</c>.</param>
-/// <param name="GroupAttributes">Its <c>vg_attr</c>.</param>
+/// <param name="Attributes">The volume's <c>lv_attr</c>.</param>
+/// <param name="GroupAttributes">The volume group's <c>vg_attr</c>.</param>
 /// <param name="PhysicalVolumes">The paths of those that it has extents on.</param>
 internal sealed record LogicalVolume(string Id, string Attributes, string GroupAttributes, IReadOnlyList<string> PhysicalVolumes)
 {

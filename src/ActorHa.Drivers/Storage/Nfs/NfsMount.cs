@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace ActorHa.Drivers.Storage.Nfs;
 
 /// <summary>An NFSv4 mount of this host.</summary>
-/// <param name="Server">Its server.</param>
+/// <param name="Server">The mount's server.</param>
 /// <param name="Version">Such as <c>4.2</c>.</param>
 /// <param name="Lease">How long the server keeps the locks of a silent client.</param>
 /// <param name="Logins">How often the client has identified itself. It gets a new ID then, as after a reboot of the server.</param>

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace ActorHa.Drivers.Storage.Zfs;
 
 /// <summary>A ZFS volume, or a container's file system.</summary>
-/// <param name="Dataset">Its full name.</param>
-/// <param name="Size">Its size as a disk, in bytes; 0 for a file system.</param>
+/// <param name="Dataset">The volume's full name.</param>
+/// <param name="Size">The volume's size as a disk, in bytes; 0 for a file system.</param>
 /// <param name="Used">The bytes that it takes, with its snapshots and its reservation.</param>
 /// <param name="Snapshots">The names of its snapshots.</param>
 internal sealed record ZfsVolume(string Dataset, long Size, long Used, IReadOnlyList<string> Snapshots)

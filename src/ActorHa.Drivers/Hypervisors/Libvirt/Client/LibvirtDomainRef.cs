@@ -91,7 +91,9 @@ internal sealed partial class LibvirtDomainRef(DomainHandle handle) : IDisposabl
 
     /// <summary>Removes the domain's definition, but keeps its NVRAM and its TPM's state. A running domain becomes transient.</summary>
     /// <param name="hasTpm">The domain has an emulated TPM. libvirt before 8.9 would delete its state, so the call fails there.</param>
-    /// <param name="withRecords">Its snapshot and checkpoint records go too; otherwise libvirt refuses if it has any. Images stay.</param>
+    /// <param name="withRecords">
+    /// The domain's snapshot and checkpoint records go too; otherwise libvirt refuses if it has any. Images stay.
+    /// </param>
     internal void Undefine(bool hasTpm, bool withRecords = false)
     {
         var records = withRecords ? LibvirtCalls.SnapshotRecords | LibvirtCalls.CheckpointRecords : 0;

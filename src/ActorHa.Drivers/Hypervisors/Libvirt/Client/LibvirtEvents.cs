@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>An event that libvirt reports for a domain.</summary>
-/// <param name="Domain">Its name.</param>
+/// <param name="Domain">The domain's name.</param>
 /// <param name="Kind">The kind of event.</param>
 /// <param name="Detail">The number that says more: a virDomainEvent…DetailType, an action, or 1 for a reset by the guest.</param>
 /// <param name="Text">More in words; may be empty.</param>

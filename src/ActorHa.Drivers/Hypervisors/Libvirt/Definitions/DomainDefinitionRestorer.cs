@@ -9,7 +9,7 @@ internal sealed class DomainDefinitionRestorer(LibvirtOptions options, MemberNam
     /// <summary>Defines the domain here, or removes its definition. May hang with libvirt.</summary>
     /// <param name="connection">To this host's libvirt.</param>
     /// <param name="vm">The former VM.</param>
-    /// <param name="taken">What this host knows of it, with the cluster's last definition.</param>
+    /// <param name="taken">This host's record of the domain, with the cluster's last definition.</param>
     /// <param name="given">
     /// The journal's record of the release. Null beside older members: the domain is then defined where it was before, or runs.
     /// </param>

@@ -99,7 +99,7 @@ internal static class DomainDisks
         if (domain.Element("devices") is not { } devices) domain.Add(devices = new XElement("devices"));
         devices.Add(Cleaned(disk));
         if ((string?)disk.Element("target")?.Attribute("bus") != "scsi") return;
-        // Its controller may have been plugged in with it. The one that libvirt would add by itself is of another model.
+        // The disk's controller may have been plugged in with it. The one that libvirt would add by itself is of another model.
         var index = (string?)disk.Element("address")?.Attribute("controller") ?? "0";
         if (!devices.Elements("controller").Any(IsIts))
             devices.Add(running.Elements("devices").Elements("controller").Where(IsIts).Select(Cleaned));

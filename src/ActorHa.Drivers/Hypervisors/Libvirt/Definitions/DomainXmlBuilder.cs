@@ -13,15 +13,17 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// </summary>
 internal static class DomainXmlBuilder
 {
-    /// <summary>How the firmware entries begin that ActorHa adds.</summary>
+    /// <summary>The name prefix of the QEMU firmware entries (fw_cfg) that ActorHa adds to a domain.</summary>
     internal const string OwnEntries = "opt/actorha/";
 
     private const string EpochEntry = OwnEntries + "epoch";
 
-    /// <summary>A placeholder for the epoch's entry: libvirt lets an entry of saved memory be replaced, but not added.</summary>
+    /// <summary>
+    /// A placeholder for the epoch entry. When saved memory is restored, libvirt allows replacing an entry but not adding one.
+    /// </summary>
     private const string KeptEntry = OwnEntries + "kept";
 
-    /// <summary>Names the VM of a domain that is called otherwise, so that any agent recognises its process.</summary>
+    /// <summary>The entry that holds the VM's name if the domain's name differs, so that any agent recognises the process.</summary>
     internal const string VmEntry = OwnEntries + "vm";
 
     /// <summary>The result of <see cref="ForStart"/> or <see cref="ForOwner"/> under the name that the domain has on this host.</summary>
@@ -29,16 +31,16 @@ internal static class DomainXmlBuilder
         name == vm.Value ? xml : WithEntry(Renamed(XElement.Parse(xml), name), VmEntry, vm.Value);
 
     /// <summary>The XML for a start. It puts the epoch into the process's arguments, as for plain QEMU.</summary>
-    /// <exception cref="FormatException">The definition is no domain.</exception>
+    /// <exception cref="FormatException">The definition is not a libvirt domain.</exception>
     internal static string ForStart(string definition, VmName vm, MemberName host, Epoch epoch) =>
         WithEntry(KeepingTpm(Read(definition, vm, host, epoch)), EpochEntry, epoch.Number.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>The XML of the persistent definition on the VM's host. It has no epoch.</summary>
-    /// <exception cref="FormatException">The definition is no domain.</exception>
+    /// <exception cref="FormatException">The definition is not a libvirt domain.</exception>
     internal static string ForOwner(string definition, VmName vm, MemberName host) =>
         WithEntry(KeepingTpm(Read(definition, vm, host, Epoch.None)), KeptEntry, "yes");
 
-    /// <summary>The domain of saved memory, for a start by ActorHa.</summary>
+    /// <summary>Puts the epoch into the domain XML of a saved memory image, before ActorHa restores the image.</summary>
     internal static string WithEpoch(string xml, Epoch epoch) =>
         WithEntry(
             WithoutEntries(XElement.Parse(xml), EpochEntry, KeptEntry), EpochEntry, epoch.Number.ToString(CultureInfo.InvariantCulture));
@@ -84,7 +86,7 @@ internal static class DomainXmlBuilder
     }
 
     /// <summary>The XML that libvirt keeps after the VM has left the cluster.</summary>
-    /// <exception cref="FormatException">The definition is no domain.</exception>
+    /// <exception cref="FormatException">The definition is not a libvirt domain.</exception>
     internal static string ForKeeping(string definition, VmName vm, MemberName host, string? name = null) =>
         Renamed(Read(definition, vm, host, Epoch.None), name ?? vm.Value).ToString(SaveOptions.DisableFormatting);
 
@@ -94,18 +96,18 @@ internal static class DomainXmlBuilder
         .Replace("{host}", host.Value, StringComparison.Ordinal)
         .Replace("{epoch}", $"{epoch.Number}", StringComparison.Ordinal);
 
-    /// <summary>Whether the guest has a TPM whose store libvirt keeps beside the definition.</summary>
+    /// <summary>Whether the guest has a TPM whose state libvirt keeps beside the definition.</summary>
     internal static bool HasTpm(string xml) => LibvirtDomain.Read(xml, out _) is { } domain && EmulatedTpms(domain.Element).Any();
 
-    /// <summary>Whether libvirt would remove the TPM's store if the domain ended without a definition.</summary>
+    /// <summary>Whether libvirt would remove the TPM's state if the domain ended without a definition.</summary>
     internal static bool MayLoseTpm(string xml) => LibvirtDomain.Read(xml, out _) is { } domain
         && EmulatedTpms(domain.Element).Any(t => (string?)t.Attribute("persistent_state") != "yes");
 
     private static IEnumerable<XElement> EmulatedTpms(XElement domain) =>
         domain.Descendants("tpm").Elements("backend").Where(b => (string?)b.Attribute("type") == "emulator");
 
-    /// <summary>The domain as it is on this host.</summary>
-    /// <exception cref="FormatException">The definition is no domain.</exception>
+    /// <summary>Parses a definition, fills in its placeholders for this host, and adds any missing UUID and MAC addresses.</summary>
+    /// <exception cref="FormatException">The definition is not a libvirt domain.</exception>
     internal static XElement Read(string definition, VmName vm, MemberName host, Epoch epoch)
     {
         if (LibvirtDomain.Read(definition, out var why) is not { } read)
@@ -120,7 +122,7 @@ internal static class DomainXmlBuilder
         foreach (var network in domain.Elements("devices").Elements("interface"))
         {
             card++;
-            // 52:54:00 is QEMU's own.
+            // 52:54:00 is QEMU's MAC address prefix.
             if (network.Element("mac") is not null) continue;
             var address = $"52:54:00:{Octets(DerivedBytes(vm, $"mac {card}"))}";
             network.Add(new XElement("mac", new XAttribute("address", address)));

@@ -4,7 +4,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
 /// Marks each run of a domain in its live metadata, which <c>virsh save</c> copies into the saved file. The journal knows only whether the
-/// VM was saved at the end of its last run. By the mark, the hook tells that file from an older one.
+/// VM was saved at the end of its last run. By the marker, the hook tells that file from an older one.
 /// </summary>
 /// <param name="folder">Where the hook reads <c>NAME.run</c>.</param>
 internal sealed class DomainRunMarkers(string folder)

@@ -5,7 +5,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>libvirt's metadata of one snapshot or backup checkpoint. It drops these when a domain without a definition ends.</summary>
 /// <param name="Kind"><see cref="Snapshot"/> or <see cref="Checkpoint"/>.</param>
-/// <param name="Name">Its name.</param>
+/// <param name="Name">The record's name.</param>
 /// <param name="Parent">The name of the one that it follows; null for a root.</param>
 /// <param name="IsCurrent">The domain's current snapshot.</param>
 /// <param name="Xml">The XML with which libvirt can redefine the record.</param>
@@ -19,7 +19,7 @@ internal sealed record DomainSnapshotRecord(string Kind, string Name, string? Pa
     private const string Format = "libvirt1:";
 
     /// <summary>
-    /// One text for the journal, the same for the same records in any order. Each snapshot repeats the whole domain, which compresses
+    /// Encodes a text for the journal, the same for the same records in any order. Each snapshot repeats the whole domain, which compresses
     /// to almost nothing.
     /// </summary>
     internal static string Pack(IReadOnlyCollection<DomainSnapshotRecord> records)

@@ -6,7 +6,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
 /// libvirt's status file of a running domain. The daemon replaces it with every change, so that it can go on from there after a restart.
-/// It can be read while the daemon hangs or is away.
+/// The file can be read while the daemon hangs or is away.
 /// </summary>
 /// <param name="Pid">The domain's process.</param>
 /// <param name="State">As <c>virsh domstate</c> names it: <c>running</c>, <c>paused</c>, …</param>

@@ -9,8 +9,8 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 
 /// <summary>One run of a container.</summary>
-/// <param name="Init">Its process 1.</param>
-/// <param name="Monitor">Its <c>lxc-start</c>; null if that had died before the container was found.</param>
+/// <param name="Init">The container's process 1.</param>
+/// <param name="Monitor">The container's <c>lxc-start</c>; null if that had died before the container was found.</param>
 /// <param name="Ours">The order that has started it; null if somebody else has.</param>
 internal sealed record ContainerRun(ProcessIdentity Init, ProcessIdentity? Monitor, (VmName Vm, Epoch Epoch)? Ours)
 {

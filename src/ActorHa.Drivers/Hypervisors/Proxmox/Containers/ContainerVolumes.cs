@@ -15,7 +15,7 @@ internal sealed class ContainerVolumes(StorageSystem system, ProxmoxClusterFiles
 {
     private const int Exclusive = 0x80, Busy = 16;
 
-    /// <summary>Its ext4 volumes that another host could mount.</summary>
+    /// <summary>The container's ext4 volumes that another host could mount.</summary>
     internal IEnumerable<Ext4Volume> Shared(VmFile file)
     {
         var storages = files.Storages();
@@ -24,8 +24,8 @@ internal sealed class ContainerVolumes(StorageSystem system, ProxmoxClusterFiles
     }
 
     /// <summary>Why this host may still write to a stopped container's volumes; null = it cannot.</summary>
-    /// <param name="id">Its ID.</param>
-    /// <param name="file">Its configuration. Without it, volumes are known only by the ID in their names.</param>
+    /// <param name="id">The container's ID.</param>
+    /// <param name="file">The container's configuration. Without it, volumes are known only by the ID in their names.</param>
     internal string? WhyInUse(string id, VmFile? file)
     {
         if (File.ReadLines("/proc/self/mounts").Any(line => line.Contains($" {options.LxcPath}/{id}/rootfs ", StringComparison.Ordinal)))

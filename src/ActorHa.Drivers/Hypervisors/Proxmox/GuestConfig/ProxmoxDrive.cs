@@ -55,6 +55,6 @@ internal sealed class ProxmoxDrive(VmSetting setting)
         }
     }
 
-    /// <summary>Its name in messages.</summary>
+    /// <summary>The drive's name in messages.</summary>
     internal string Label => setting.Label;
 }

@@ -5,12 +5,12 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>A numbered setting of a VM, such as <c>net0</c>.</summary>
-/// <param name="Key">Its key.</param>
-/// <param name="Value">Its value.</param>
+/// <param name="Key">The setting's key.</param>
+/// <param name="Value">The setting's value.</param>
 /// <param name="IsPending">Whether the setting takes effect only at the next start.</param>
 internal sealed record VmSetting(string Key, ProxmoxValue Value, bool IsPending)
 {
-    /// <summary>Its name in messages.</summary>
+    /// <summary>The setting's name in messages.</summary>
     internal string Label => IsPending ? $"pending {Key}" : Key;
 }
 
@@ -63,10 +63,10 @@ internal sealed class VmFile
     /// <summary>A migration is running, or was broken off.</summary>
     internal bool IsMigrating => Lock == "migrate";
 
-    /// <summary>Its next start loads saved memory.</summary>
+    /// <summary>The VM's next start loads saved memory.</summary>
     internal bool HasSavedMemory => _settings.Current.ContainsKey("vmstate");
 
-    /// <summary>Its memory was saved completely.</summary>
+    /// <summary>The VM's memory was saved completely.</summary>
     internal bool IsHibernated => HasSavedMemory && Lock == "suspended";
 
     /// <summary>The drives that it has now or gets at its next start.</summary>
@@ -80,7 +80,7 @@ internal sealed class VmFile
     /// <summary>Whether the VM is a template, which is only cloned and never runs.</summary>
     internal bool IsTemplate => Value("template") == "1";
 
-    /// <summary>Its node starts it at boot.</summary>
+    /// <summary>The VM's node starts it at boot.</summary>
     internal bool StartsAtBoot => Value("onboot") == "1";
 
     internal string[] Tags => ProxmoxValue.List(Value("tags") ?? "");

@@ -7,13 +7,13 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
 /// <summary>A volume that a job sends.</summary>
 /// <param name="Pool">The dataset of its storage.</param>
-/// <param name="Name">Its name there.</param>
+/// <param name="Name">The volume's name there.</param>
 internal sealed record ReplicatedDisk(string Pool, string Name)
 {
     /// <summary>Whether its storage reserves no space for it.</summary>
     internal bool IsSparse { get; init; }
 
-    /// <summary>Its size in the guest's configuration, in bytes; 0 = that does not say.</summary>
+    /// <summary>The volume's size in the guest's configuration, in bytes; 0 = that does not say.</summary>
     internal long Size { get; init; }
 
     /// <summary>Whether it is a container's file system.</summary>

@@ -8,7 +8,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="Succeeded">
 /// Whether it exited with code 0. Check the VM anyway: some commands succeed after only forwarding the request.
 /// </param>
-/// <param name="LastOutput">Its last lines.</param>
+/// <param name="LastOutput">The program's last lines.</param>
 internal sealed record ProxmoxProgramResult(bool Succeeded, string LastOutput);
 
 /// <summary>
@@ -21,9 +21,9 @@ internal sealed class ProxmoxProgramRunner(string folder) : IDisposable
     private readonly ConcurrentDictionary<TaskCompletionSource<ProcessExitStatus?>, byte> _running = new();
 
     /// <summary>Runs a program until it exits, without a timeout.</summary>
-    /// <param name="program">Its name, or its path.</param>
+    /// <param name="program">The program's name, or its path.</param>
     /// <param name="call">A name for the call, which becomes the name of its output file.</param>
-    /// <param name="arguments">Its arguments.</param>
+    /// <param name="arguments">The program's arguments.</param>
     /// <param name="environment">Further variables of its environment.</param>
     /// <exception cref="IOException">The program is not installed, or could not be watched.</exception>
     /// <exception cref="System.ComponentModel.Win32Exception">The program could not be executed.</exception>

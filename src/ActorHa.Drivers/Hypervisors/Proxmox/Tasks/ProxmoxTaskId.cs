@@ -18,7 +18,7 @@ internal sealed record ProxmoxTaskId(string Text, string Type, string Vm, string
         ? new ProxmoxTaskId(title.TrimEnd()[TitlePrefix.Length..], type, vm, user)
         : null;
 
-    /// <summary>Its process. Children that it forks have the same title.</summary>
+    /// <summary>The task's process. Children that it forks have the same title.</summary>
     internal int Pid =>
         int.TryParse(Text.Split(':')[2], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var pid) ? pid : 0;
 
@@ -40,7 +40,7 @@ internal sealed record ProxmoxTaskId(string Text, string Type, string Vm, string
     /// <summary>Whether it ends a running guest. A container is migrated by a restart.</summary>
     internal bool StopsGuest => Kind is OperationKind.Stop or OperationKind.Reboot or OperationKind.Rollback || Type == "vzmigrate";
 
-    /// <summary>Its log, in the directory named by the last digit of its start time.</summary>
+    /// <summary>The task's log, in the directory named by the last digit of its start time.</summary>
     internal string LogIn(string directory) => Path.Combine(directory, new string([.. Text.Split(':')[4].TakeLast(1)]), Text);
 
     /// <summary>Converts the task to the form that the journal records.</summary>

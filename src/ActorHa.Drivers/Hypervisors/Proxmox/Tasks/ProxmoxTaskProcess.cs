@@ -37,7 +37,7 @@ internal sealed record ProxmoxTaskProcess(int Pid, IReadOnlyList<string> Words)
     private static List<ProxmoxTaskProcess> Now(Func<int, bool> isAsked, Func<string, byte[]?> read) =>
         [.. HostProcesses.List().Where(isAsked).Select(pid => Of(pid, read)).OfType<ProxmoxTaskProcess>()];
 
-    /// <summary>One process; null if it is gone, or is neither a task nor <c>qm</c>.</summary>
+    /// <summary>Reads one process; null if it is gone, or is neither a task nor <c>qm</c>.</summary>
     internal static ProxmoxTaskProcess? Of(int pid) => Of(pid, ProcessTable.ReadFile);
 
     private static ProxmoxTaskProcess? Of(int pid, Func<string, byte[]?> read) =>
