@@ -25,6 +25,7 @@ public sealed class SeedTests
     [InlineData(90101878)] // a VM is added while a migration by hand hangs
     [InlineData(92001006)] // people have started two guests on one disk in observe mode, and a standby would migrate one
     [InlineData(93001526)] // observe mode: a VM leaves a host whose agent is down, and then gets an overlay
+    [InlineData(94000011)] // a running guest is added while another VM waits for its disk under a second name
     public void A_seed_of_any_size_has_no_finding(int seed) => Assert.Null(Run.Play(Plan.Of(seed)).Breach);
 
     [Fact]

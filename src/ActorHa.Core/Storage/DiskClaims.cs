@@ -12,6 +12,9 @@ public sealed record UseCopy(VmName Vm, MemberName Host, string Operator) : Comm
 /// <summary>Decides who may write to which copy of a disk.</summary>
 public static class DiskClaims
 {
+    /// <summary>A new VM whose storage hangs must not keep other VMs down for longer.</summary>
+    private static readonly TimeSpan FirstLookWithin = TimeSpan.FromSeconds(15);
+
     /// <summary>What this host's newest look at a VM's disks says that it would lack for a start; null = nothing.</summary>
     public static string? Lacks(ClusterState s, View v, VmName vm)
     {
@@ -33,6 +36,29 @@ public static class DiskClaims
     private static DiskConflict? InUse(ClusterState s, View v, VmName vm, DiskFacts facts) =>
         s.Derived.Disks(v).Conflict(vm, new(facts.Identities.Select(disk => disk.Id)));
 
+    /// <summary>
+    /// A guest that was running when it was added has claimed no disks, so their identities reach the journal only with its host's next
+    /// look. Until then, this host's own look at that VM's disks counts.
+    /// </summary>
+    private static string? WhyNewVmMayUse(ClusterState s, View v, VmName vm, DiskFacts facts)
+    {
+        if (facts.Identities.IsEmpty) return null;
+        foreach (var (other, state) in s.Derived.Vms)
+        {
+            if (other == vm || state.Storage is not null) continue;
+            var mayRun = Presence.IsAnywhere(s, other) && (state.Active || state.Epoch == Epoch.None);
+            if (!mayRun || !s.Config.Vms.ContainsKey(other)) continue;
+
+            var look = v.Storage.GetValueOrDefault(other);
+            var isLookDue = look is null && v.SinceLearned(state.Added) < FirstLookWithin;
+            if (isLookDue) return $"waits for the first look at the disks of {other}, which may be the same";
+
+            var shared = look?.Identities.Select(disk => disk.Id).Intersect(facts.Identities.Select(disk => disk.Id));
+            if (shared?.FirstOrDefault() is { } disk) return new DiskConflict(disk, other, Host: null).Reason;
+        }
+        return null;
+    }
+
     /// <summary>A temporary refusal is a reason to wait; any other is a failed start.</summary>
     internal static Decision Decide(ClusterState s, View v, ClaimDisks c)
     {
@@ -42,6 +68,7 @@ public static class DiskClaims
             return Decision.Refused(facts.Missing.IsEmpty ? $"{data.Reason}; {DrbdCopies.WayOut(vm, self.Value)}" : data.Reason);
         if (InUse(s, v, vm, facts) is { } conflict)
             return Decision.Refused($"it {conflict.Reason}", isTemporary: true);
+        if (WhyNewVmMayUse(s, v, vm, facts) is { } newVm) return Decision.Refused($"it {newVm}", isTemporary: true);
         if (!s.Owns(self, vm)) return DecideForMigration(s, vm, self, facts);
         foreach (var copy in facts.Replicas)
             if (DrbdCopies.WhyNotUse(s, self, copy) is { } old)

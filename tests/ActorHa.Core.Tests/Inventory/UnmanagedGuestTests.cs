@@ -82,6 +82,27 @@ public sealed class UnmanagedGuestTests
     }
 
     [Fact]
+    public void No_vm_starts_on_the_disk_of_a_running_vm_whose_identities_are_not_recorded_yet()
+    {
+        var claim = new ClaimDisks(Mail, FactsOf("base", "wwid-1"), "agent");
+        var c = Case.TheSite().As(A);
+        Looked("wwid-1").Commands(claim).ThenNothing("its disk wwid-1: lists may write to it");
+        Looked("wwid-2").Commands(claim).ThenRecords<VmStorageRecorded>();
+
+        Case Looked(string id) => c.Sees(v => v with { Storage = v.Storage.SetItem(Lists, FactsOf("other", id)) });
+        static DiskFacts FactsOf(string name, string id) => new() { Identities = [new(name, id, IsExact: true)] };
+    }
+
+    [Fact]
+    public void A_start_waits_a_limited_time_for_the_first_look_at_a_new_running_vm()
+    {
+        var claim = new ClaimDisks(Mail, new() { Identities = [new("base", "wwid-1", IsExact: true)] }, "agent");
+        var c = Case.TheSite().As(A).And(new HostReleased(A, "root")).With(s => s.With(Lists, vm => vm with { Added = s.Index }));
+        c.Commands(claim).ThenNothing("waits for the first look at the disks of lists");
+        c.Later(16).Commands(claim).ThenRecords<VmStorageRecorded>();
+    }
+
+    [Fact]
     public void An_unmanaged_guests_disks_stay_recorded_while_it_runs_and_its_host_cannot_tell()
     {
         var c = WithWebOn(B, Web with { DiskIds = new(["wwid-1"]) });

@@ -37,7 +37,8 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
     /// <summary>The same after a damage, which may first have a host fenced or emptied.</summary>
     private const int SettleAfterDamage = 75;
 
-    private const int MoveWithin = 60;
+    /// <summary>A move that cannot begin fails after a minute.</summary>
+    private const int MoveWithin = 70;
 
     private readonly Random _dice = Plan.Dice(plan.Seed, 4);
     private int _orders;
@@ -132,7 +133,8 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
     }
 
     private bool HasVmThatMayMove(SimMember host) => State.Config.Vms.Any(vm =>
-        vm.Value is { Failover: true, Hosts.IsEmpty: true } && State.Owns(host.Name, vm.Key) && State.Vm(vm.Key).Wanted);
+        vm.Value is { Failover: true, Hosts.IsEmpty: true } && State.Owns(host.Name, vm.Key)
+        && State.Vm(vm.Key) is { Wanted: true, Pin: null });
 
     private void Order(Command command)
     {

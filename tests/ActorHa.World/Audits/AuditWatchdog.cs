@@ -26,6 +26,8 @@ public sealed partial class Audit
     private void Unarmed(SimMachine machine, SimProcess process)
     {
         if (world.Journal.State.Config.Hosts.GetValueOrDefault(machine.Name)?.Watchdog is null) return;
+        // Maintenance disarms the watchdog, and a container may still reboot itself then.
+        if (world.Journal.State.Maintenance is not null && world.IsContainer(process.Vm) && process.Epoch is null) return;
         if (world.Member(machine.Name).Watchdog is { Runs: false, Broken: false, Lied: false }) Breach("I2", $"{process.Vm} is started on {machine.Name}, whose watchdog does not run");
     }
 }
