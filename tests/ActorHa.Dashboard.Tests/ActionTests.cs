@@ -49,7 +49,7 @@ public sealed class ActionTests
         await second.GotoAsync($"{server.Url}health");
         server.Users = [];
         Assert.Equal(401, await PostAsync(second, server, token));
-        Assert.Equal([(new DashboardAction(ActionKind.Stop, "vm000"), "ann (dashboard)")], server.Given);
+        Assert.Equal([(new DashboardAction(DashboardActionKind.Stop, "vm000"), "ann (dashboard)")], server.Given);
     }
 
     private static DashboardUser User(string name, DashboardRole role) => new(name, role, $"{PasswordHash.Of(name, rounds: 10)}");

@@ -59,16 +59,16 @@ public sealed class FencerActor(
         _stalls.NoteMessage(Now);
         switch (message)
         {
-            case ExecutorInput { Message: FenceTarget target }:
+            case FenceExecutorInput { Message: FenceTarget target }:
                 OnTarget(target);
                 break;
-            case ExecutorInput { Message: FenceOrdered ordered }:
+            case FenceExecutorInput { Message: FenceOrdered ordered }:
                 OnOrdered(ordered);
                 break;
-            case ExecutorInput { Message: TargetSeen seen }:
+            case FenceExecutorInput { Message: TargetSeen seen }:
                 OnTargetSeen(seen);
                 break;
-            case ExecutorInput input:
+            case FenceExecutorInput input:
                 Feed(input.Message);
                 break;
             case StallCheck:
@@ -182,7 +182,7 @@ public sealed class FencerActor(
                     Report(progress);
                     break;
                 case WakeFencer wake:
-                    After(wake.After, new ExecutorInput(new FenceTick()));
+                    After(wake.After, new FenceExecutorInput(new FenceTick()));
                     break;
                 case ReadPower read:
                     _level = read.Level;
@@ -211,13 +211,13 @@ public sealed class FencerActor(
         _level = level;
         var levelNumber = $"{level + 1}";
         FencerLog.SendingPowerOff(log, host.Value, levelNumber);
-        Pipe(async cancel => new ExecutorInput(await plugs.OffAsync(host, level, _timers.DevicePatience, cancel)), Unanswered);
+        Pipe(async cancel => new FenceExecutorInput(await plugs.OffAsync(host, level, _timers.DevicePatience, cancel)), Unanswered);
     }
 
     private void BeginPowerOn(int level)
     {
         _level = level;
-        Pipe(async cancel => new ExecutorInput(await plugs.OnAsync(host, level, _timers.DevicePatience, cancel)), Unanswered);
+        Pipe(async cancel => new FenceExecutorInput(await plugs.OnAsync(host, level, _timers.DevicePatience, cancel)), Unanswered);
     }
 
     private void BeginReading(int level, IActorRef? watcher)
@@ -266,7 +266,7 @@ public sealed class FencerActor(
         After(StallCheckInterval, new StallCheck());
     }
 
-    private static ExecutorInput Unanswered(Exception failure) =>
+    private static FenceExecutorInput Unanswered(Exception failure) =>
         new(new PowerCommandEnded(Answered: false, Refused: false, failure.Message));
 
     private static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;

@@ -8,7 +8,7 @@ namespace ActorHa.Agent.Actors;
 public abstract record FencerMessage;
 
 /// <summary>Carries a message to the actor's <see cref="FenceExecutor"/>.</summary>
-public sealed record ExecutorInput(FenceMessage Message) : FencerMessage;
+public sealed record FenceExecutorInput(FenceMessage Message) : FencerMessage;
 
 /// <summary>The host's <see cref="NodeWatcherActor"/> asks for a power reading.</summary>
 public sealed record PowerReadingRequested(IActorRef Watcher) : FencerMessage;

@@ -9,7 +9,8 @@ namespace ActorHa.Agent.Actors;
 /// <summary>
 /// Scans this host for VM processes every few seconds, and distributes the hypervisor's events.
 /// <list type="bullet">
-/// <item>Receives: <see cref="SubscribeSupervisor"/> and <see cref="ScanNow"/> from the VM supervisors, <see cref="KillAllVmProcesses"/>
+/// <item>Receives: <see cref="SubscribeVmSupervisor"/> and <see cref="ScanVmsNow"/> from the VM supervisors,
+/// <see cref="KillAllVmProcesses"/>
 /// from the decision loop, the hypervisor's answers and events, and timers.</item>
 /// <item>Feeds: no state machine of its own. Its findings reach each <see cref="VmLifecycle"/> through that VM's supervisor.</item>
 /// <item>Sends: <see cref="VmScanned"/>, <see cref="VmScanFailed"/>, <see cref="VmEnded"/> and <see cref="VmTick"/> to the supervisors, and
@@ -47,7 +48,7 @@ public sealed class HostWatcherActor(
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        After(TimeSpan.Zero, new ScanTick());
+        After(TimeSpan.Zero, new VmScanTick());
         AwaitNextEvent();
     }
 
@@ -56,22 +57,22 @@ public sealed class HostWatcherActor(
     {
         switch (message)
         {
-            case ScanTick tick:
+            case VmScanTick tick:
                 OnTick(tick);
                 break;
-            case ScanNow:
+            case ScanVmsNow:
                 BeginScan();
                 break;
-            case SubscribeSupervisor subscription:
+            case SubscribeVmSupervisor subscription:
                 OnSubscription(subscription);
                 break;
-            case ScanCompleted scan:
+            case VmScanCompleted scan:
                 OnScanned(scan);
                 break;
             case ScanFailed failure:
                 OnScanFailed(failure);
                 break;
-            case ScanOverdue overdue:
+            case VmScanOverdue overdue:
                 OnScanOverdue(overdue);
                 break;
             case VmDescriptionsRead described:
@@ -89,20 +90,20 @@ public sealed class HostWatcherActor(
         }
     }
 
-    private void OnTick(ScanTick tick)
+    private void OnTick(VmScanTick tick)
     {
         After(ScanInterval, tick);
         BeginScan();
         BeginDescribing();
     }
 
-    private void OnSubscription(SubscribeSupervisor subscription)
+    private void OnSubscription(SubscribeVmSupervisor subscription)
     {
         _supervisors[subscription.Vm] = subscription.Supervisor;
         BeginScan();
     }
 
-    private void OnScanned(ScanCompleted scan)
+    private void OnScanned(VmScanCompleted scan)
     {
         EndScan();
         quorum.Tell(new HostHealthReported(true, ""));
@@ -119,7 +120,7 @@ public sealed class HostWatcherActor(
         ReportUnhealthy(failure.Why);
     }
 
-    private void OnScanOverdue(ScanOverdue overdue)
+    private void OnScanOverdue(VmScanOverdue overdue)
     {
         // A parallel scan would block too. The blocked scan's result will be stale, so another scan must follow it.
         _scan.RequestRepeat();
@@ -144,7 +145,7 @@ public sealed class HostWatcherActor(
             return;
         }
 
-        VmLog.Notice(log, notice.Vm, notice.Kind, notice.Detail);
+        VmSupervisorLog.Notice(log, notice.Vm, notice.Kind, notice.Detail);
         guestStates?.Hear(notice);
         if (notice.Kind is not (VmNoticeKind.Exited or VmNoticeKind.GuestShutdown)) return;
 
@@ -166,16 +167,16 @@ public sealed class HostWatcherActor(
     private void BeginScan()
     {
         if (!_scan.TryBegin()) return;
-        _scanDeadline = After(ScanTimeout, new ScanOverdue());
+        _scanDeadline = After(ScanTimeout, new VmScanOverdue());
         var asked = Now;
         Pipe(cancel => ScanAsync(asked, cancel), failure => new ScanFailed(failure.Message));
     }
 
     private async Task<HostWatcherMessage> ScanAsync(Instant asked, CancellationToken cancel)
     {
-        if (hypervisor is not IFollowsOperations driver) return new ScanCompleted(await hypervisor.FindAsync(cancel), asked);
+        if (hypervisor is not IFollowsOperations driver) return new VmScanCompleted(await hypervisor.FindAsync(cancel), asked);
         var search = await driver.SearchAsync(cancel);
-        return new ScanCompleted(search.Vms, asked) { Activities = search.Activities, Guests = search.Guests };
+        return new VmScanCompleted(search.Vms, asked) { Activities = search.Activities, Guests = search.Guests };
     }
 
     private void EndScan()
@@ -185,7 +186,7 @@ public sealed class HostWatcherActor(
         if (mustRepeat) BeginScan();
     }
 
-    private void TellSupervisors(ScanCompleted scan)
+    private void TellSupervisors(VmScanCompleted scan)
     {
         var processes = scan.Vms.ToLookup(process => process.Vm);
         foreach (var (vm, supervisor) in _supervisors)
@@ -197,7 +198,7 @@ public sealed class HostWatcherActor(
     }
 
     /// <summary>A process that has survived the kill order is killed again after every scan.</summary>
-    private void KillSurvivors(ScanCompleted scan)
+    private void KillSurvivors(VmScanCompleted scan)
     {
         if (_killOrder is null) return;
         var running = scan.Vms.Select(process => process.Vm);
@@ -213,7 +214,7 @@ public sealed class HostWatcherActor(
     private async Task<HostWatcherMessage> KillAsync(VmName vm)
     {
         var answer = await hypervisor.StopAsync(vm, TimeSpan.Zero, CancellationToken.None);
-        if (answer.Drained) return new ScanNow();
+        if (answer.Drained) return new ScanVmsNow();
         return new HypervisorFailed($"{answer.Vm} could not be killed: {answer.Detail}");
     }
 
@@ -228,7 +229,7 @@ public sealed class HostWatcherActor(
     }
 
     /// <summary>A VM that was migrated here is adopted only when its configuration is known to have followed.</summary>
-    private void DescribeArrivals(ScanCompleted scan)
+    private void DescribeArrivals(VmScanCompleted scan)
     {
         var arrived = scan.Activities
             .Where(vm => vm.Value is { CameByMigration: true, IsInert: false })
@@ -240,7 +241,7 @@ public sealed class HostWatcherActor(
 
     private void ReportUnhealthy(string why)
     {
-        VmLog.NotAnswering(log, why);
+        VmSupervisorLog.NotAnswering(log, why);
         quorum.Tell(new HostHealthReported(false, why));
         foreach (var supervisor in _supervisors.Values) supervisor.Tell(new VmScanFailed(why));
     }

@@ -9,16 +9,16 @@ namespace ActorHa.Agent.Actors;
 public abstract record HostWatcherMessage;
 
 /// <summary>Asks for a scan for VM processes at once.</summary>
-public sealed record ScanNow : HostWatcherMessage;
+public sealed record ScanVmsNow : HostWatcherMessage;
 
 /// <summary>The timer of the periodic scan.</summary>
-public sealed record ScanTick : HostWatcherMessage;
+public sealed record VmScanTick : HostWatcherMessage;
 
 /// <summary>A supervisor subscribes to the scans and events of its VM.</summary>
-public sealed record SubscribeSupervisor(VmName Vm, IActorRef Supervisor) : HostWatcherMessage;
+public sealed record SubscribeVmSupervisor(VmName Vm, IActorRef Supervisor) : HostWatcherMessage;
 
 /// <summary>A scan has found these VM processes.</summary>
-public sealed record ScanCompleted(IReadOnlyList<FoundVm> Vms, Instant Asked) : HostWatcherMessage
+public sealed record VmScanCompleted(IReadOnlyList<FoundVm> Vms, Instant Asked) : HostWatcherMessage
 {
     /// <summary>The hypervisor's activity for each VM just before the scan.</summary>
     public IReadOnlyDictionary<VmName, VmActivity> Activities { get; init; } = ImmutableDictionary<VmName, VmActivity>.Empty;
@@ -34,7 +34,7 @@ public sealed record ScanFailed(string Why) : HostWatcherMessage;
 public sealed record VmDescriptionsRead(ImmutableArray<VmDescription> Vms) : HostWatcherMessage;
 
 /// <summary>The current scan has not ended in time.</summary>
-public sealed record ScanOverdue : HostWatcherMessage;
+public sealed record VmScanOverdue : HostWatcherMessage;
 
 /// <summary>The hypervisor could not kill a VM, or its event stream has ended.</summary>
 public sealed record HypervisorFailed(string Why) : HostWatcherMessage;

@@ -72,7 +72,7 @@ public sealed class NodeWatcherActor(
     private void TellFencer(PeerView view)
     {
         parts.PublishView(view);
-        parts.Fencer()?.Tell(new ExecutorInput(new TargetSeen(view)));
+        parts.Fencer()?.Tell(new FenceExecutorInput(new TargetSeen(view)));
     }
 
     private void TellQuorum(PeerView view)

@@ -12,7 +12,7 @@ namespace ActorHa.Agent.Actors;
 /// <see cref="VmEnded"/> from the host watcher, the hypervisor's answers, and timers.</item>
 /// <item>Feeds: <see cref="VmLifecycle"/>.</item>
 /// <item>Sends: starts, stops, migration steps and replication steps to the hypervisor, <see cref="VmStatusReported"/> to the decision
-/// loop, and <see cref="SubscribeSupervisor"/> and <see cref="ScanNow"/> to the host watcher.</item>
+/// loop, and <see cref="SubscribeVmSupervisor"/> and <see cref="ScanVmsNow"/> to the host watcher.</item>
 /// </list>
 /// </summary>
 public sealed class VmSupervisorActor(
@@ -44,13 +44,13 @@ public sealed class VmSupervisorActor(
         // 1. The subscription triggers a scan before the supervisor has started.
         // 2. VmLifecycle ignores a scan that is older than itself.
         // 3. The VM's condition stays unknown until the periodic scan, seconds later.
-        hostWatcher.Tell(new SubscribeSupervisor(vm, Self));
+        hostWatcher.Tell(new SubscribeVmSupervisor(vm, Self));
     }
 
     /// <inheritdoc/>
     protected override void OnMessage(VmMessage message)
     {
-        if (message is VmTick && _nextSearch is not null) hostWatcher.Tell(new ScanNow());
+        if (message is VmTick && _nextSearch is not null) hostWatcher.Tell(new ScanVmsNow());
         if (message is VmScanned looked) message = AcceptOrSearchAgain(looked);
 
         var now = Now;
@@ -63,7 +63,7 @@ public sealed class VmSupervisorActor(
                     Report(report);
                     break;
                 case ScanForVm:
-                    hostWatcher.Tell(new ScanNow());
+                    hostWatcher.Tell(new ScanVmsNow());
                     break;
                 case WakeVm wake:
                     After(wake.After, new VmTick());
@@ -94,7 +94,7 @@ public sealed class VmSupervisorActor(
     {
         var seen = report.Seen;
         var line = (seen.Condition, seen.Detail, seen.Pid);
-        if (line != _logged) VmLog.Seen(log, vm, seen.Condition, seen.Detail);
+        if (line != _logged) VmSupervisorLog.Seen(log, vm, seen.Condition, seen.Detail);
         _logged = line;
         _hasKnownCondition |= seen.Condition != VmCondition.Unknown;
         quorum.Tell(new VmStatusReported(vm, seen));
@@ -151,7 +151,7 @@ public sealed class VmSupervisorActor(
     }
 }
 
-internal static partial class VmLog
+internal static partial class VmSupervisorLog
 {
     [LoggerMessage(400, LogLevel.Information, "{Vm} is {Condition} {Detail}")]
     public static partial void Seen(ILogger log, VmName vm, VmCondition condition, string detail);

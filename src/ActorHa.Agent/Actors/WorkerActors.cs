@@ -111,7 +111,7 @@ public sealed class WorkerActors(
         foreach (var (host, fencer) in _fencers)
         {
             var order = orders.Fences.GetValueOrDefault(host);
-            fencer.Tell(new ExecutorInput(new FenceOrdered(order)));
+            fencer.Tell(new FenceExecutorInput(new FenceOrdered(order)));
         }
         if (orders.KillAll)
         {
@@ -162,7 +162,7 @@ public sealed class WorkerActors(
 
     private void UpdateFencers(ClusterState state)
     {
-        foreach (var (host, fencer) in _fencers) fencer.Tell(new ExecutorInput(FenceTarget.Of(state, host)));
+        foreach (var (host, fencer) in _fencers) fencer.Tell(new FenceExecutorInput(FenceTarget.Of(state, host)));
 
         // In observe mode, a check may not test whether the device's user has the right to switch the power.
         var hasProtectionBegun = _wasObserving && !state.IsObserving;

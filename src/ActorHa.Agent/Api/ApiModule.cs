@@ -70,7 +70,7 @@ public sealed class ApiModule : IAsyncDisposable
         {
             await _server.StartAsync();
         }
-        catch (Exception e) when (WriteErrors.IsDiskUnwritable(e))
+        catch (Exception e) when (DiskWriteErrors.IsDiskUnwritable(e))
         {
             AgentLog.Unheard(_agent.Logs.CreateLogger("agent"), _agent.Settings.ApiSocket, e.Message);
         }

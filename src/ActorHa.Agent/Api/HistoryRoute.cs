@@ -51,7 +51,7 @@ internal static class HistoryRoute
             e.Index, e.When, e.Who.Value, e.Command, e.Because, e.Evidence, [.. e.Events.Select(Print)], found.Learned, found.IsLost)
         {
             Drill = e.Events.Select(DrillResultOf).FirstOrDefault(result => result is not null),
-            Step = HistoryStepMapper.Of(e.Events),
+            Step = JournalEntryStepMapper.Of(e.Events),
         };
     }
 

@@ -87,7 +87,7 @@ public static class ProductionDrivers
     private static HypervisorOptions HypervisorsOf(MemberSettings settings, ILogger log) => HypervisorOptions.Of(settings) with
     {
         IsShuttingDown = () => HostShutdown.IsUnderWay(settings.ApiSocket),
-        Log = what => VmLog.Done(log, what),
+        Log = what => VmSupervisorLog.Done(log, what),
     };
 }
 

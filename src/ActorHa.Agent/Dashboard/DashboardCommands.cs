@@ -18,7 +18,7 @@ internal sealed class DashboardCommands(AgentContext agent, CommandForwarder for
     public CommandResult Preview(DashboardAction action, string user)
     {
         if (agent.ReadModel.Now is not { State: var state, View: var view }) return CommandPreview.JournalNotRead;
-        if (action.Kind == ActionKind.Protect)
+        if (action.Kind == DashboardActionKind.Protect)
             return HostInventory.Unmanaged(state, new(action.Host)).FirstOrDefault(guest => guest.Id == action.Vm) is { } found
                 ? new(true, $"{user} adds {found} of {action.Host} to the configuration, if it passes the checks of actorha vm add")
                 : new(false, $"{action.Host} has no unprotected guest {action.Vm}");
@@ -29,7 +29,7 @@ internal sealed class DashboardCommands(AgentContext agent, CommandForwarder for
 
     public async Task<CommandResult> GiveAsync(DashboardAction action, string user)
     {
-        if (action.Kind == ActionKind.Protect)
+        if (action.Kind == DashboardActionKind.Protect)
             return await guests.AskAsync(new(action.Host), new(action.Vm, user)) is { } why ? new(false, why) : new(true, "");
         var (path, body) = RequestOf(action, user);
         return Refusal(action)
@@ -38,20 +38,21 @@ internal sealed class DashboardCommands(AgentContext agent, CommandForwarder for
 
     /// <summary>Refuses a start with which the operator would vouch for data that the cluster cannot check.</summary>
     private CommandResult? Refusal(DashboardAction action) =>
-        action.Kind == ActionKind.Start && agent.ReadModel.Now?.State.Vm(new(action.Vm)) is { Outside: not null } or { Unsettled: not null }
+        action.Kind == DashboardActionKind.Start
+            && agent.ReadModel.Now?.State.Vm(new(action.Vm)) is { Outside: not null } or { Unsettled: not null }
             ? new(false, $"this start could lose data: read the alarm's runbook, and run actorha vm start {action.Vm} in a terminal")
             : null;
 
     private static (string Path, object Body) RequestOf(DashboardAction a, string user) => a.Kind switch
     {
-        ActionKind.Move => (ApiContract.Vm, new VmCommand(a.Vm, VmAction.Move, a.Host, user)),
-        ActionKind.Start => (ApiContract.Vm, new VmCommand(a.Vm, VmAction.Start, null, user)),
-        ActionKind.Stop => (ApiContract.Vm, new VmCommand(a.Vm, VmAction.Stop, null, user)),
-        ActionKind.StandbyOn => (ApiContract.Standby, new StandbyCommand(a.Host, true, user)),
-        ActionKind.StandbyOff => (ApiContract.Standby, new StandbyCommand(a.Host, false, user)),
-        ActionKind.MaintenanceOn => (ApiContract.Maintenance, new MaintenanceCommand(true, null, user)),
-        ActionKind.MaintenanceOff => (ApiContract.Maintenance, new MaintenanceCommand(false, null, user)),
-        ActionKind.PowerOn => (ApiContract.Power, new PowerCommand(a.Host, PowerAction.On, user)),
+        DashboardActionKind.Move => (ApiContract.Vm, new VmCommand(a.Vm, VmAction.Move, a.Host, user)),
+        DashboardActionKind.Start => (ApiContract.Vm, new VmCommand(a.Vm, VmAction.Start, null, user)),
+        DashboardActionKind.Stop => (ApiContract.Vm, new VmCommand(a.Vm, VmAction.Stop, null, user)),
+        DashboardActionKind.StandbyOn => (ApiContract.Standby, new StandbyCommand(a.Host, true, user)),
+        DashboardActionKind.StandbyOff => (ApiContract.Standby, new StandbyCommand(a.Host, false, user)),
+        DashboardActionKind.MaintenanceOn => (ApiContract.Maintenance, new MaintenanceCommand(true, null, user)),
+        DashboardActionKind.MaintenanceOff => (ApiContract.Maintenance, new MaintenanceCommand(false, null, user)),
+        DashboardActionKind.PowerOn => (ApiContract.Power, new PowerCommand(a.Host, PowerAction.On, user)),
         _ => throw new ArgumentOutOfRangeException(nameof(a)),
     };
 }

@@ -26,7 +26,7 @@ internal static class CommandProbe
         Process program;
         try
         {
-            program = UserProgram.Start(words, [("ACTORHA_VM", vm.Value), ("ACTORHA_HOST", host?.Value ?? "")]);
+            program = ConfiguredProgramRunner.Start(words, [("ACTORHA_VM", vm.Value), ("ACTORHA_HOST", host?.Value ?? "")]);
         }
         catch (Win32Exception e)
         {
@@ -38,7 +38,7 @@ internal static class CommandProbe
             try
             {
                 program.StandardInput.Close();
-                var output = UserProgram.BeginningAsync(program.StandardOutput.BaseStream, timeout.Token);
+                var output = ConfiguredProgramRunner.BeginningAsync(program.StandardOutput.BaseStream, timeout.Token);
                 _ = program.StandardError.BaseStream.CopyToAsync(Stream.Null, timeout.Token);
                 await program.WaitForExitAsync(timeout.Token);
                 if (program.ExitCode == 0) return ProbeAnswer.Ok;

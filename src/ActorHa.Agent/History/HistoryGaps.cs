@@ -39,7 +39,7 @@ internal static class HistoryGaps
             values (@created, false, @id, @index, @entry, '', @serializer)
             """,
             ("created", JournalCodec.Decode(entry).When.UtcTicks),
-            ("id", ArchiveWriter.IdOf(generation)),
+            ("id", JournalArchiveWriter.IdOf(generation)),
             ("index", index),
             ("entry", entry),
             ("serializer", ByteArraySerializer));

@@ -14,7 +14,7 @@ public sealed class HistoryModule : IDisposable
     /// <exception cref="ArgumentException">The member's settings have an invalid connection string.</exception>
     public HistoryModule(AgentContext agent)
     {
-        Status = new HistoryStatusMapper(agent.Settings.Name, () => _archiver?.Status ?? new ArchiveStatus(0, null));
+        Status = new HistoryStatusMapper(agent.Settings.Name, () => _archiver?.Status ?? new JournalArchiveStatus(0, null));
         var (model, hasDatabase) = (agent.ReadModel, agent.Settings.Copy.Enabled);
         Queries = new HistoryQueryService(model, hasDatabase ? Archive(agent) : null);
         Forwarder = new HistoryForwarder(q => HistoryRoute.Answer(q, Queries, model), () => model.Now) { HasDatabase = hasDatabase };
@@ -39,9 +39,9 @@ public sealed class HistoryModule : IDisposable
     {
         var (settings, model, log) = (agent.Settings, agent.ReadModel, agent.Logs.CreateLogger("copy"));
         var database = Place(settings);
-        var loader = new SnapshotLoader(database, model, log);
+        var loader = new StateSnapshotLoader(database, model, log);
         var archiver = _archiver = new JournalArchiver(
-            database, settings.Cluster, agent.Actors.Actors, agent.Parts.Journal, model, new ArchiveTiming(), log)
+            database, settings.Cluster, agent.Actors.Actors, agent.Parts.Journal, model, new JournalArchiveTiming(), log)
         {
             OnArchived = position => agent.Commands.Tell(new Core.HistoryArchived(position)),
         };

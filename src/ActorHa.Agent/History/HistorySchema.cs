@@ -56,7 +56,7 @@ internal static class HistorySchema
     /// <summary>Reads an archived entry of a journal generation; null if there is none.</summary>
     public static byte[]? Entry(DbConnection connection, long generation, long index) => connection.Scalar<byte[]>(
         "select message from journal where persistence_id = @id and sequence_number = @index",
-        ("id", ArchiveWriter.IdOf(generation)), ("index", index));
+        ("id", JournalArchiveWriter.IdOf(generation)), ("index", index));
 
     /// <summary>Replaces the placeholders in SQL text with this database's column types.</summary>
     public static string Typed(HistoryDatabase database, string text) => text

@@ -6,7 +6,7 @@ namespace ActorHa.Agent.History;
 /// <summary>Describes the history database in the status.</summary>
 /// <param name="member">This member.</param>
 /// <param name="status">Returns the archiver's status.</param>
-public sealed class HistoryStatusMapper(MemberName member, Func<ArchiveStatus> status)
+public sealed class HistoryStatusMapper(MemberName member, Func<JournalArchiveStatus> status)
 {
     /// <summary>A backlog of more entries than this is reported, as after an agent's first start.</summary>
     private const long MaxQuietBacklog = 1000;

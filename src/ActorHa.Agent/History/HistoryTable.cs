@@ -74,7 +74,8 @@ internal sealed class HistoryTable(HistoryDatabase database)
     {
         var entries = new List<JournalEntry>();
         var bytes = 0;
-        using (var kept = connection.Command(Kept, ("id", ArchiveWriter.IdOf(line)), ("after", Filled(connection, line)), ("most", AtOnce)))
+        using (var kept = connection.Command(
+            Kept, ("id", JournalArchiveWriter.IdOf(line)), ("after", Filled(connection, line)), ("most", AtOnce)))
         using (var rows = kept.ExecuteReader())
             while (bytes < MaxBytesAtOnce && rows.Read())
             {

@@ -24,7 +24,7 @@ public sealed class JournalArchiver(
     ActorSystem actors,
     IJournalStore journal,
     ClusterReadModel readModel,
-    ArchiveTiming timing,
+    JournalArchiveTiming timing,
     ILogger log)
     : IDisposable
 {
@@ -37,7 +37,7 @@ public sealed class JournalArchiver(
     private bool _isPluginConfigured;
 
     /// <summary>The archiver's progress and last fault.</summary>
-    public ArchiveStatus Status { get; private set; } = new(0, null);
+    public JournalArchiveStatus Status { get; private set; } = new(0, null);
 
     /// <summary>Told the position up to which the database holds the journal; 0 while that is not known.</summary>
     public Action<long> OnArchived { get; init; } = _ => { };
@@ -137,7 +137,7 @@ public sealed class JournalArchiver(
                 await CloseAsync();
                 if (!_isPluginConfigured) PersistenceConfig.Give(actors, database);
                 _isPluginConfigured = true;
-                var archive = await ArchiveWriterClient.OpenAsync(actors, connection, to.Head.Lineage, cancel);
+                var archive = await JournalArchiveWriterClient.OpenAsync(actors, connection, to.Head.Lineage, cancel);
                 _follower = new(archive, _history, connection, journal, timing, log);
             }
             if (!await _follower.FollowAsync(to, index => NoteArchived(to.Head with { Index = index }), cancel))
@@ -196,10 +196,10 @@ public sealed class JournalArchiver(
 /// <summary>The progress of a <see cref="JournalArchiver"/>.</summary>
 /// <param name="Index">The newest archived entry, as far as this agent knows.</param>
 /// <param name="Fault">Why archiving fails; null while it works.</param>
-public sealed record ArchiveStatus(long Index, string? Fault);
+public sealed record JournalArchiveStatus(long Index, string? Fault);
 
 /// <summary>The delays of a <see cref="JournalArchiver"/>, which let all other work go first.</summary>
-public sealed record ArchiveTiming
+public sealed record JournalArchiveTiming
 {
     /// <summary>The delay after the agent's start.</summary>
     public TimeSpan StartDelay { get; init; } = TimeSpan.FromSeconds(5);

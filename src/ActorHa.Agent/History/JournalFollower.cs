@@ -12,11 +12,11 @@ namespace ActorHa.Agent.History;
 /// loop's head.
 /// </summary>
 internal sealed class JournalFollower(
-    ArchiveWriterClient archive,
+    JournalArchiveWriterClient archive,
     HistoryTable history,
     DbConnection connection,
     IJournalStore journal,
-    ArchiveTiming timing,
+    JournalArchiveTiming timing,
     ILogger log) : IAsyncDisposable
 {
     /// <summary>The limits of one atomic batch, which is held in memory several times over.</summary>

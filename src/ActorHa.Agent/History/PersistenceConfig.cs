@@ -5,7 +5,7 @@ using Akka.Persistence.Sql;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// The Akka.Persistence settings for <see cref="ArchiveWriter"/>. They are added at first use, because parsing them would delay the
+/// The Akka.Persistence settings for <see cref="JournalArchiveWriter"/>. They are added at first use, because parsing them would delay the
 /// agent's start by a tenth of a second.
 /// </summary>
 internal static class PersistenceConfig

@@ -127,7 +127,7 @@ public sealed class NotificationOutbox
                 using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
                 limit.CancelAfter(TimeLimit);
                 var refused = await _send(to.Target, to.Narrow(channel), notice, limit.Token);
-                if (to.MustRetry(channel, refused)) throw new DeliveryException(RefusedRecipient.Describe(refused));
+                if (to.MustRetry(channel, refused)) throw new NotificationDeliveryException(RefusedRecipient.Describe(refused));
                 Accepted(attempts, batch, refused);
                 if (refused.Count > 0) OutboxLog.Refused(_log, to.Target, RefusedRecipient.Describe(refused));
                 var title = NotificationText.Title(notice);

@@ -24,7 +24,7 @@ public sealed class NotificationSender(IReadOnlyDictionary<string, Secret> secre
         select (rejected.Key.Target, rejected.Value.Recipient);
 
     /// <summary>Sends it, and returns the recipients that were refused.</summary>
-    /// <exception cref="DeliveryException">The channel has failed.</exception>
+    /// <exception cref="NotificationDeliveryException">The channel has failed.</exception>
     public async Task<IReadOnlyList<RefusedRecipient>> SendAsync(
         string target, NotifyConfig channel, Notice notice, CancellationToken cancel)
     {
@@ -40,7 +40,7 @@ public sealed class NotificationSender(IReadOnlyDictionary<string, Secret> secre
                 await CommandChannel.RunAsync(channel, notice, cancel);
                 return [];
             default:
-                throw new DeliveryException($"unknown notification channel {channel.By}");
+                throw new NotificationDeliveryException($"unknown notification channel {channel.By}");
         }
     }
 

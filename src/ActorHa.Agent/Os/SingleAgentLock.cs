@@ -68,7 +68,7 @@ public sealed partial class SingleAgentLock : IDisposable
         {
             file = PrivateFiles.OpenAlone(path);
         }
-        catch (Exception e) when (WriteErrors.IsDiskUnwritable(e))
+        catch (Exception e) when (DiskWriteErrors.IsDiskUnwritable(e))
         {
             if (!File.Exists(path)) return null;
             // A file that is opened read-only can still be locked.

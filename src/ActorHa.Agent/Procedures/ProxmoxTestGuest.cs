@@ -26,7 +26,7 @@ internal sealed class ProxmoxTestGuest(MemberSettings settings) : ITestGuest
         try
         {
             SelfTestDisk.CreateImage(image);
-            HostProgram.Text(
+            LocalProgramRunner.Text(
                 settings.Proxmox.Qm, "create", Id, "--name", SelfTestRequest.Guest, "--memory", "64",
                 "--smbios1", $"uuid={ITestGuest.Uuid}", "--boot", "order=virtio0",
                 "--virtio0", $"{storage}:0,import-from={image},format=raw");
@@ -45,18 +45,20 @@ internal sealed class ProxmoxTestGuest(MemberSettings settings) : ITestGuest
     {
         var drive = Configuration().FirstOrDefault(line => line.StartsWith("virtio0: ", StringComparison.Ordinal));
         var volume = drive?.Split(' ', ',')[1] ?? throw new IOException("Proxmox VE does not have the test guest");
-        if (_disk?.Volume != volume) _disk = (volume, HostProgram.Text(BesideQm("pvesm"), "path", volume));
+        if (_disk?.Volume != volume) _disk = (volume, LocalProgramRunner.Text(BesideQm("pvesm"), "path", volume));
         return _disk.Value.Path;
     }
 
     public void Delete(string storage)
     {
         _disk = null;
-        if (ConfigurationOn(Path.Combine(Nodes, settings.Name.Value)).Length > 0) HostProgram.Text(settings.Proxmox.Qm, "destroy", Id);
+        if (ConfigurationOn(Path.Combine(Nodes, settings.Name.Value)).Length > 0)
+            LocalProgramRunner.Text(settings.Proxmox.Qm, "destroy", Id);
     }
 
     public IEnumerable<string> Describe(string storage) =>
-        [$"Proxmox VE {HostProgram.TryText("pveversion")?.Split('/').ElementAtOrDefault(1)}".Trim(), $"storage of type {TypeOf(storage)}"];
+        [$"Proxmox VE {LocalProgramRunner.TryText("pveversion")?.Split('/').ElementAtOrDefault(1)}".Trim(),
+            $"storage of type {TypeOf(storage)}"];
 
     /// <summary>Empty unless that node has the test guest.</summary>
     private static string[] ConfigurationOn(string nodeFolder)

@@ -35,24 +35,24 @@ internal sealed class QemuTestGuest(bool usesLibvirt) : ITestGuest
 
     public void Delete(string storage)
     {
-        var isDefined = usesLibvirt && HostProgram.TryText("virsh", "domname", ITestGuest.Uuid) is not null;
-        if (isDefined) HostProgram.Text("virsh", "undefine", ITestGuest.Uuid);
+        var isDefined = usesLibvirt && LocalProgramRunner.TryText("virsh", "domname", ITestGuest.Uuid) is not null;
+        if (isDefined) LocalProgramRunner.Text("virsh", "undefine", ITestGuest.Uuid);
         if (IsDirectory(storage))
         {
             if (File.Exists(Path.Combine(storage, Volume))) File.Delete(DiskPath(storage));
         }
         else if (FindVolume(storage) is not null)
         {
-            HostProgram.Text("virsh", "vol-delete", $"--pool={storage}", Volume);
+            LocalProgramRunner.Text("virsh", "vol-delete", $"--pool={storage}", Volume);
         }
     }
 
     public IEnumerable<string> Describe(string storage)
     {
-        if (usesLibvirt) yield return $"libvirt {HostProgram.TryText("virsh", "--version")}";
+        if (usesLibvirt) yield return $"libvirt {LocalProgramRunner.TryText("virsh", "--version")}";
         var kind = IsDirectory(storage)
-            ? HostProgram.TryText("findmnt", "--noheadings", "--first-only", "--output=FSTYPE", "--target", storage)
-            : HostProgram.TryText("virsh", "pool-dumpxml", $"--pool={storage}")?.Split('\'').ElementAtOrDefault(1);
+            ? LocalProgramRunner.TryText("findmnt", "--noheadings", "--first-only", "--output=FSTYPE", "--target", storage)
+            : LocalProgramRunner.TryText("virsh", "pool-dumpxml", $"--pool={storage}")?.Split('\'').ElementAtOrDefault(1);
         yield return $"storage of type {kind ?? "unknown"}";
     }
 
@@ -62,15 +62,15 @@ internal sealed class QemuTestGuest(bool usesLibvirt) : ITestGuest
     {
         if (Find() is { } known && File.Exists(known)) return known;
         // libvirt does not notice what another host has created or deleted.
-        HostProgram.TryText("virsh", "pool-refresh", $"--pool={pool}");
+        LocalProgramRunner.TryText("virsh", "pool-refresh", $"--pool={pool}");
         return Find();
 
-        string? Find() => HostProgram.TryText("virsh", "vol-path", $"--pool={pool}", Volume);
+        string? Find() => LocalProgramRunner.TryText("virsh", "vol-path", $"--pool={pool}", Volume);
     }
 
     private void CreateVolume(string pool)
     {
-        HostProgram.Text("virsh", "vol-create-as", $"--pool={pool}", Volume, $"{SelfTestDisk.Mebibytes}M", "--format=raw");
+        LocalProgramRunner.Text("virsh", "vol-create-as", $"--pool={pool}", Volume, $"{SelfTestDisk.Mebibytes}M", "--format=raw");
         var path = DiskPath(pool);
         if (!Path.IsPathRooted(path)) throw new IOException($"the volumes of the pool {pool} are neither files nor block devices");
         using var disk = new FileStream(path, FileMode.Open, FileAccess.Write);

@@ -90,7 +90,7 @@ internal sealed class SelfTestHost(AgentContext agent)
     {
         if (agent.ReadModel.Now?.View.Vms.GetValueOrDefault(Name) is not { Condition: VmCondition.Running, Pid: > 1 } seen)
             throw new BadCommandException($"{Name} does not run there");
-        HostProgram.Text("sh", "-c", $"kill -KILL {seen.Pid}");
+        LocalProgramRunner.Text("sh", "-c", $"kill -KILL {seen.Pid}");
     }
 
     private void Configure(Func<string, string> edit, SelfTestRequest request)
@@ -115,7 +115,7 @@ internal sealed class SelfTestHost(AgentContext agent)
         yield return $"firmware {Firmware("bios_version")}";
         yield return System.Runtime.InteropServices.RuntimeInformation.OSDescription;
         yield return $"Linux {Environment.OSVersion.Version.ToString(3)}";
-        yield return $"QEMU {HostProgram.TryText("qemu-system-x86_64", "--version")?.Split(' ', '\n').ElementAtOrDefault(3)}";
+        yield return $"QEMU {LocalProgramRunner.TryText("qemu-system-x86_64", "--version")?.Split(' ', '\n').ElementAtOrDefault(3)}";
 
         string Firmware(string name)
         {

@@ -122,12 +122,12 @@ public static class ClusterConfigReader
             QemuArgumentCheck.Look(section, doubts);
             LibvirtNameCheck.Look(vm, section, doubts);
         }
-        var notify = NotifyReader.Read(cluster, devices, doubts);
+        var notify = NotificationConfigReader.Read(cluster, devices, doubts);
         if (policies.RequireTwoProofs
             && hosts.FirstOrDefault(h => h.Value.Watchdog is null || h.Value.Fencing.IsEmpty) is { Value: { } poor } one)
             choices.Violate("require-two-proofs", $"yes, and {one.Key} has no {(poor.Watchdog is null ? "watchdog" : "fence device")}",
                 "a fencing level and a watchdog for each host", "VMs of a host with one proof would wait for a manual confirmation");
-        var links = LinkReader.Read(cluster, witnesses.Union(hosts.Keys), doubts);
+        var links = NetworkLinkConfigReader.Read(cluster, witnesses.Union(hosts.Keys), doubts);
         string[] guestLinks = [LinkConfig.Main, .. links.Keys, LinkConfig.None];
         if (!choices.IsBad("guest-link") && !guestLinks.Contains(policies.GuestLink))
             choices.Refuse("guest-link", policies.GuestLink, string.Join(" or ", guestLinks));
@@ -164,7 +164,7 @@ public static class ClusterConfigReader
         NfsEviction = section.Boolean("nfs-eviction"),
         ClearMmp = section.Boolean("clear-mmp"),
         WitnessFences = section.Boolean("witness-fences"),
-        NfsCommand = HealthReader.Command(section, "nfs-command"),
+        NfsCommand = VmHealthConfigReader.Command(section, "nfs-command"),
         GuestLink = section.Text("guest-link").ToLowerInvariant(),
         IsolationLimit = section.Duration("isolation-limit", TimeSpan.FromSeconds(10), TimeSpan.FromDays(30)),
         MigrationTimeout = section.Duration("migration-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromHours(12)),

@@ -143,6 +143,6 @@ public static class ConfigDiff
         ("mixed-disks", YesNo(v.MixedDisks)), ("wait-for-host", Units.Print(v.WaitForHost)),
         ("shared-devices", v.SharedDevices.IsEmpty ? "none" : string.Join(", ", v.SharedDevices)),
         ("driver", v.Driver),
-        .. HealthReader.Show(v.Health),
+        .. VmHealthConfigReader.Show(v.Health),
     ];
 }

@@ -93,7 +93,7 @@ public static class MemberSettingsReader
             SecretFiles = secrets.Paths,
             Copy = HistoryDatabaseSettingsReader.Read(member.Child("copy"), passwords),
             Dashboard = DashboardSettings.Read(dashboard, secrets, etcd.Tls, heartbeat.Listen.Address, () => EndPoint(dashboard, "listen")),
-            UpdateCommand = HealthReader.CommandWords(member, "update-command"),
+            UpdateCommand = VmHealthConfigReader.CommandWords(member, "update-command"),
             SysfsDir = secrets.PathOf(member, "sysfs-dir") ?? "",
             Libvirt = new(ReadLibvirt(member.Child("libvirt"))),
             Proxmox = ReadProxmox(member.Child("proxmox"), secrets),

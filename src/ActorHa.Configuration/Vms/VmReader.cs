@@ -31,7 +31,7 @@ internal static class VmReader
             Definition: definition)
         {
             MemoryIsTold = ProxmoxGuestKind.Of(driver) is not null && section.Value("memory") is null,
-            Health = HealthReader.Read(section, isContainer: driver == ProxmoxGuestKind.Container.Driver, doubts),
+            Health = VmHealthConfigReader.Read(section, isContainer: driver == ProxmoxGuestKind.Container.Driver, doubts),
             Preemptible = section.Boolean("preemptible"),
             SharedDevices = [.. section.Texts("shared-devices").Select(disk => disk.Text).Distinct()],
             OnGuestShutdown =

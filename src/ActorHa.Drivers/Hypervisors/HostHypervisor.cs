@@ -23,7 +23,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
 {
     private readonly HypervisorOptions _options;
     private readonly ImmutableArray<IHypervisorBackend> _backends;
-    private readonly KernelCalls _kernel;
+    private readonly BlockingSystemCalls _kernel;
     private readonly ProcessTable _table;
     private readonly IGuestRuntime[] _runtimes;
     private readonly ProcessScanner<VmProcess> _search;
@@ -45,11 +45,11 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
 
     /// <summary>Creates the driver, without starting or adopting any VM.</summary>
     public HostHypervisor(HypervisorOptions options)
-        : this(options, BackendRegistry.Make(options), new KernelCalls())
+        : this(options, BackendRegistry.Make(options), new BlockingSystemCalls())
     {
     }
 
-    internal HostHypervisor(HypervisorOptions options, IReadOnlyList<IHypervisorBackend> backends, KernelCalls kernel)
+    internal HostHypervisor(HypervisorOptions options, IReadOnlyList<IHypervisorBackend> backends, BlockingSystemCalls kernel)
     {
         _options = options;
         _backends = [.. backends];

@@ -60,5 +60,5 @@ internal static class JoinProtocol
 [JsonSerializable(typeof(JoinGreeting))]
 [JsonSerializable(typeof(JoinRequest))]
 [JsonSerializable(typeof(JoinAnswer))]
-[JsonSerializable(typeof(IssuedToken))]
+[JsonSerializable(typeof(IssuedJoinToken))]
 internal sealed partial class JoinJson : JsonSerializerContext;

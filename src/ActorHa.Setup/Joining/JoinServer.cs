@@ -124,7 +124,7 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
         }
     }
 
-    private MemberSetup SetupOf(IssuedToken token, ClusterState state) => new(
+    private MemberSetup SetupOf(IssuedJoinToken token, ClusterState state) => new(
         settings.Cluster,
         token.Member,
         token.IsWitness,

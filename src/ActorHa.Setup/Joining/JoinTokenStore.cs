@@ -9,7 +9,7 @@ namespace ActorHa.Setup.Joining;
 /// <param name="SecretHash">SHA-256 of its secret.</param>
 /// <param name="Expires">When the token expires.</param>
 /// <param name="ClaimHash">SHA-256 of the claim of the machine that has used it; empty while it is unused.</param>
-internal sealed record IssuedToken(MemberAddress Member, bool IsWitness, byte[] SecretHash, DateTimeOffset Expires, byte[] ClaimHash);
+internal sealed record IssuedJoinToken(MemberAddress Member, bool IsWitness, byte[] SecretHash, DateTimeOffset Expires, byte[] ClaimHash);
 
 /// <summary>The tokens that this member has issued: one file for each future member, without the secret itself.</summary>
 public sealed class JoinTokenStore(SetupFiles files, TimeProvider time)
@@ -26,7 +26,7 @@ public sealed class JoinTokenStore(SetupFiles files, TimeProvider time)
     public JoinToken Issue(IPAddress server, MemberAddress member, bool isWitness)
     {
         var secret = RandomNumberGenerator.GetBytes(JoinToken.SecretBytes);
-        Save(new IssuedToken(member, isWitness, SHA256.HashData(secret), time.GetUtcNow() + Lifetime, []));
+        Save(new IssuedJoinToken(member, isWitness, SHA256.HashData(secret), time.GetUtcNow() + Lifetime, []));
         return new JoinToken(server, Certificates.Fingerprint(File.ReadAllText(files.AuthorityCertificate)), secret);
     }
 
@@ -42,22 +42,22 @@ public sealed class JoinTokenStore(SetupFiles files, TimeProvider time)
         if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
     }
 
-    internal IssuedToken? Find(byte[] secret) =>
+    internal IssuedJoinToken? Find(byte[] secret) =>
         All().FirstOrDefault(token => CryptographicOperations.FixedTimeEquals(token.SecretHash, SHA256.HashData(secret)));
 
-    internal void Save(IssuedToken token) =>
-        SetupFiles.WritePrivate(FileOf(token.Member.Name), JsonSerializer.Serialize(token, JoinJson.Default.IssuedToken));
+    internal void Save(IssuedJoinToken token) =>
+        SetupFiles.WritePrivate(FileOf(token.Member.Name), JsonSerializer.Serialize(token, JoinJson.Default.IssuedJoinToken));
 
     private string FileOf(string member) => Path.Combine(_folder, $"{member}.json");
 
-    private IEnumerable<IssuedToken> All() =>
-        Directory.Exists(_folder) ? Directory.GetFiles(_folder, "*.json").Select(Read).OfType<IssuedToken>() : [];
+    private IEnumerable<IssuedJoinToken> All() =>
+        Directory.Exists(_folder) ? Directory.GetFiles(_folder, "*.json").Select(Read).OfType<IssuedJoinToken>() : [];
 
-    private static IssuedToken? Read(string file)
+    private static IssuedJoinToken? Read(string file)
     {
         try
         {
-            return JsonSerializer.Deserialize(File.ReadAllText(file), JoinJson.Default.IssuedToken);
+            return JsonSerializer.Deserialize(File.ReadAllText(file), JoinJson.Default.IssuedJoinToken);
         }
         catch (Exception e) when (e is IOException or JsonException)
         {

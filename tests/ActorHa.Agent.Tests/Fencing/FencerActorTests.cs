@@ -14,7 +14,7 @@ public sealed class FencerActorTests
     private static readonly MemberName Host = new("applejack");
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    private static ExecutorInput Seen(Verdict verdict) => new(new TargetSeen(PeerView.Unheard with { Verdict = verdict }));
+    private static FenceExecutorInput Seen(Verdict verdict) => new(new TargetSeen(PeerView.Unheard with { Verdict = verdict }));
 
     private static async Task<bool> Ready(TestProbe quorum) => (await quorum.NextAsync<ProtectionReported>()).Protection.Ready;
 
@@ -124,8 +124,8 @@ public sealed class FencerActorTests
             }
             await SettledAsync();
         }
-        fencer.Tell(new ExecutorInput(new FenceTarget(new Incarnation(1), 1, timers, false)));
-        fencer.Tell(new ExecutorInput(
+        fencer.Tell(new FenceExecutorInput(new FenceTarget(new Incarnation(1), 1, timers, false)));
+        fencer.Tell(new FenceExecutorInput(
             new FenceOrdered(new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: true, Listen: false))));
         await LaterAsync(timers.Settle * 1.5);
         Assert.Equal(1, offs);
@@ -156,7 +156,7 @@ public sealed class FencerActorTests
         var quorum = stage.CreateTestProbe("quorum");
         Func<PeerView?> newest = () => PeerView.Unheard with { Verdict = Verdict.Alive };
         var fencer = Begin(stage, bench, quorum, newest);
-        fencer.Tell(new ExecutorInput(
+        fencer.Tell(new FenceExecutorInput(
             new FenceOrdered(new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: true, Listen: false))));
         Assert.Equal(FencerOutcome.StoodDown, (await quorum.NextAsync<FenceProgressReported>()).Report.Outcome);
         Assert.Equal(0, offs);
@@ -193,8 +193,8 @@ public sealed class FencerActorTests
         var quorum = stage.CreateTestProbe("quorum");
         var watcher = stage.CreateTestProbe("watcher");
         var fencer = Begin(stage, bench, quorum);
-        fencer.Tell(new ExecutorInput(new FenceTarget(new Incarnation(1), 2, timers, false)));
-        fencer.Tell(new ExecutorInput(
+        fencer.Tell(new FenceExecutorInput(new FenceTarget(new Incarnation(1), 2, timers, false)));
+        fencer.Tell(new FenceExecutorInput(
             new FenceOrdered(new FenceOrder(7, new Epoch(5), new Incarnation(1), 1, SwitchOn: false, StandDown: false, Listen: false))));
         Task RestAsync() => Eventually.True(
             () => stage.Mind.Unfinished == Volatile.Read(ref asked) - answered,

@@ -14,7 +14,7 @@ public sealed class ArchiveSupervisorTests
     {
         await using var engine = new LocalActorSystem(NullLogger.Instance, TimeProvider.System);
         var (shelved, bare) = (Props.Create(() => new Clumsy()), Props.Create(() => new Clumsy()));
-        var shelf = engine.Actors.ActorOf(Props.Create(() => new ArchiveSupervisor(shelved)));
+        var shelf = engine.Actors.ActorOf(Props.Create(() => new JournalArchiveSupervisor(shelved)));
         Assert.Equal("well", await shelf.Ask<string>("how are you", Eventually.Limit));
         shelf.Tell("fail");
         await Task.Delay(200);

@@ -13,7 +13,7 @@ internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
     public static readonly MemberName Applejack = new("applejack");
     public static readonly MemberName Rainbowdash = new("rainbowdash");
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(1);
-    private static readonly ArchiveTiming Quick = new()
+    private static readonly JournalArchiveTiming Quick = new()
     {
         StartDelay = TimeSpan.Zero,
         ArchiveDelay = TimeSpan.FromMilliseconds(5),

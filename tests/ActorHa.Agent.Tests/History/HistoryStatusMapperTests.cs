@@ -25,5 +25,5 @@ public sealed class HistoryStatusMapperTests
         Assert.Equal(said ? ["the history is being archived: 45000 of 100000 entries done"] : [], words);
     }
 
-    private static HistoryStatusMapper Of(ArchiveStatus standing) => new(CopyBench.Applejack, () => standing);
+    private static HistoryStatusMapper Of(JournalArchiveStatus standing) => new(CopyBench.Applejack, () => standing);
 }

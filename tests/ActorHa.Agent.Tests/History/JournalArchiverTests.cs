@@ -171,7 +171,7 @@ public sealed class JournalArchiverTests : IDisposable
     private (JournalHead, string)? State()
     {
         using var connection = _file.Open();
-        return ArchivedState.Newest(connection) is var (head, state) ? (head, JournalCodec.Hash(state)) : null;
+        return ArchivedClusterState.Newest(connection) is var (head, state) ? (head, JournalCodec.Hash(state)) : null;
     }
 
     private long Count(string table)

@@ -43,8 +43,8 @@ public sealed class PostgresHistoryTests
         await one.CopiedAsync();
         await other.CopiedAsync();
         using var connection = one.Database.Open();
-        await Eventually.True(() => ArchivedState.Newest(connection)?.Head == one.Head, "the state is kept");
-        Assert.Equal(JournalCodec.Hash(one.State), JournalCodec.Hash(ArchivedState.Newest(connection)!.Value.State));
+        await Eventually.True(() => ArchivedClusterState.Newest(connection)?.Head == one.Head, "the state is kept");
+        Assert.Equal(JournalCodec.Hash(one.State), JournalCodec.Hash(ArchivedClusterState.Newest(connection)!.Value.State));
     }
 
     [PostgresFact]

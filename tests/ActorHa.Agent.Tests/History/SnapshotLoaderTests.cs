@@ -57,5 +57,5 @@ public sealed class SnapshotLoaderTests : IDisposable
         Assert.Null(Read());
     }
 
-    private SnapshotOffered? Read() => new SnapshotLoader(_file, _readModel, NullLogger.Instance).Read();
+    private SnapshotOffered? Read() => new StateSnapshotLoader(_file, _readModel, NullLogger.Instance).Read();
 }

@@ -46,5 +46,5 @@ public sealed class CommandChannelTests
         Channel.Of("command", ("command.0", "/bin/sh"), ("command.1", "-c"), ("command.2", script), ("command.3", argument));
 
     private async Task<string> FailureAsync(NotifyConfig way) =>
-        (await Assert.ThrowsAsync<DeliveryException>(() => _sender.SendAsync("ops", way, Channel.Alarm, default))).Message;
+        (await Assert.ThrowsAsync<NotificationDeliveryException>(() => _sender.SendAsync("ops", way, Channel.Alarm, default))).Message;
 }

@@ -83,7 +83,7 @@ public sealed class MailChannelTests
         using var server = new SmtpServer("tls");
         using var limit = new CancellationTokenSource(TimeSpan.FromMilliseconds(200));
         var way = Way(server, "security = starttls", "ann");
-        var failure = await Assert.ThrowsAsync<DeliveryException>(() => _sender.SendAsync("ops", way, Channel.Alarm, limit.Token));
+        var failure = await Assert.ThrowsAsync<NotificationDeliveryException>(() => _sender.SendAsync("ops", way, Channel.Alarm, limit.Token));
         Assert.EndsWith("set security = tls", failure.Message, StringComparison.Ordinal);
     }
 
@@ -97,5 +97,5 @@ public sealed class MailChannelTests
         Eventually.Done(_sender.SendAsync("ops", way, notice ?? Channel.Alarm, default));
 
     private async Task<string> FailureAsync(NotifyConfig way) =>
-        (await Assert.ThrowsAsync<DeliveryException>(() => SendAsync(way))).Message;
+        (await Assert.ThrowsAsync<NotificationDeliveryException>(() => SendAsync(way))).Message;
 }

@@ -230,7 +230,7 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
 
     private Task<IReadOnlyList<RefusedRecipient>> SendAsync(string target, NotifyConfig way, Notice notice, CancellationToken cancel)
     {
-        if (_isDown) throw new DeliveryException("down");
+        if (_isDown) throw new NotificationDeliveryException("down");
         _sent.Enqueue(notice);
         return Task.FromResult<IReadOnlyList<RefusedRecipient>>([]);
     }

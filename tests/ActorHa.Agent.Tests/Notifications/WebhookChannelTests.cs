@@ -69,5 +69,5 @@ public sealed class WebhookChannelTests
         await Eventually.Done(sender.SendAsync("ops", Channel.Parse($"by = webhook, {keys}"), Channel.Alarm, default));
 
     private static async Task<string> FailureAsync(NotificationSender sender, string keys) =>
-        (await Assert.ThrowsAsync<DeliveryException>(() => SendAsync(sender, keys))).Message;
+        (await Assert.ThrowsAsync<NotificationDeliveryException>(() => SendAsync(sender, keys))).Message;
 }

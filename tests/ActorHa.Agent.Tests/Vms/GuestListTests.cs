@@ -37,7 +37,7 @@ public sealed class GuestListTests : IAsyncLifetime
         _gate.Follow(Self, Observing);
         using var stage = new ActorTestBed(new FakeTimeProvider());
         var both = stage.CreateTestProbe("both");
-        stage.Start(Props.Create(() => new HostWatcherActor(_gated, both, new ListLogger())), "host").Tell(new SubscribeSupervisor(Mail, both));
+        stage.Start(Props.Create(() => new HostWatcherActor(_gated, both, new ListLogger())), "host").Tell(new SubscribeVmSupervisor(Mail, both));
         GuestsListed? listed = null;
         object message;
         while ((message = await both.NextAsync<object>()) is not VmScanned) listed = message as GuestsListed ?? listed;

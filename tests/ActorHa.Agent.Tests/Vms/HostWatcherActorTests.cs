@@ -23,7 +23,7 @@ public sealed class HostWatcherActorTests
         var quorum = stage.CreateTestProbe("quorum");
         var supervisor = stage.CreateTestProbe("supervisor");
         var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
-        watcher.Tell(new SubscribeSupervisor(Mail, supervisor));
+        watcher.Tell(new SubscribeVmSupervisor(Mail, supervisor));
         await Searched(hypervisor, 1);
 
         time.Advance(TimeSpan.FromSeconds(1.9));
@@ -36,7 +36,7 @@ public sealed class HostWatcherActorTests
         // The clock's searches and whoever asks wait for it; that it is stuck is told again.
         time.Advance(TimeSpan.FromSeconds(5));
         Assert.False((await quorum.NextAsync<HostHealthReported>()).Well);
-        watcher.Tell(new ScanNow());
+        watcher.Tell(new ScanVmsNow());
         await Task.Delay(50);
         Assert.Equal(1, hypervisor.Searches);
 
@@ -55,12 +55,12 @@ public sealed class HostWatcherActorTests
         using var stage = new ActorTestBed(time);
         var quorum = stage.CreateTestProbe("quorum");
         var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
-        watcher.Tell(new SubscribeSupervisor(Mail, stage.CreateTestProbe("supervisor")));
+        watcher.Tell(new SubscribeVmSupervisor(Mail, stage.CreateTestProbe("supervisor")));
         await Searched(hypervisor, 1);
 
         watcher.Tell(new KillAllVmProcesses());
         Assert.Contains("could not be killed", (await quorum.NextAsync<HostHealthReported>()).Detail);
-        watcher.Tell(new ScanNow());
+        watcher.Tell(new ScanVmsNow());
         await Task.Delay(50);
         Assert.Equal(1, hypervisor.Searches);
     }
@@ -72,7 +72,7 @@ public sealed class HostWatcherActorTests
         using var stage = new ActorTestBed(new FakeTimeProvider());
         var (quorum, supervisor) = (stage.CreateTestProbe("quorum"), stage.CreateTestProbe("supervisor"));
         var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
-        watcher.Tell(new SubscribeSupervisor(Mail, supervisor));
+        watcher.Tell(new SubscribeVmSupervisor(Mail, supervisor));
         await Searched(hypervisor, 1);
 
         hypervisor.Notice(new VmNotice(Mail, new Epoch(3), 77, VmNoticeKind.DisksChanged, ""));

@@ -35,7 +35,7 @@ public sealed class VmSupervisorActorTests : IDisposable
         Assert.Equal(VmCondition.Unknown, (await ReportAsync(supervisor, null, Incomplete)).Condition);
 
         _time.Advance(TimeSpan.FromSeconds(1));
-        await _searcher.NextAsync<ScanNow>();
+        await _searcher.NextAsync<ScanVmsNow>();
 
         var hibernation = new HypervisorTask(OperationKind.Hibernate, "ann", "");
         var seen = await ReportAsync(supervisor, null, new VmActivity { EndedBy = hibernation });
@@ -62,7 +62,7 @@ public sealed class VmSupervisorActorTests : IDisposable
         Func<bool> runsHere = () => isRecordedAsRunning;
         var props = Props.Create(() => new VmSupervisorActor(Mail, lifecycle, null!, _searcher, _quorum, runsHere, new ListLogger()));
         var supervisor = _stage.Start(props, "vm");
-        await _searcher.NextAsync<SubscribeSupervisor>();
+        await _searcher.NextAsync<SubscribeVmSupervisor>();
         return supervisor;
     }
 

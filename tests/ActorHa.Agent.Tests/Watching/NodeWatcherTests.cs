@@ -37,7 +37,7 @@ public sealed class NodeWatcherTests
         for (var i = 0; i < 3; i++)
         {
             var at = stage.Beat();
-            var seen = Assert.Single(await stage.LaterAsync<ExecutorInput>(LookAfter / 4));
+            var seen = Assert.Single(await stage.LaterAsync<FenceExecutorInput>(LookAfter / 4));
             Assert.Equal(at, Assert.IsType<TargetSeen>(seen.Message).View.HeardAt);
         }
         Assert.Empty(await stage.LaterAsync<PowerReadingRequested>(LookAfter * 2));
@@ -94,8 +94,8 @@ public sealed class NodeWatcherTests
         public async Task<List<Verdict>> VerdictsAsync(TimeSpan during)
         {
             var step = TimeSpan.FromMilliseconds(50);
-            var told = new List<ExecutorInput>();
-            for (var past = TimeSpan.Zero; past < during; past += step) told.AddRange(await LaterAsync<ExecutorInput>(step));
+            var told = new List<FenceExecutorInput>();
+            for (var past = TimeSpan.Zero; past < during; past += step) told.AddRange(await LaterAsync<FenceExecutorInput>(step));
             return [.. told.Select(w => ((TargetSeen)w.Message).View.Verdict)];
         }
 

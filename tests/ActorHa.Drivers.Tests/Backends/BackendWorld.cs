@@ -86,7 +86,7 @@ internal abstract class BackendWorld : IAsyncDisposable
                 return notice;
     }
 
-    protected virtual KernelCalls Kernel => Bench.Kernel;
+    protected virtual BlockingSystemCalls Kernel => Bench.Kernel;
 
     protected virtual HypervisorOptions Fill(HypervisorOptions options) => options;
 
@@ -126,7 +126,7 @@ internal abstract class BackendWorld : IAsyncDisposable
             "-append", "console=ttyS0 quiet panic=-1 nokaslr cryptomgr.notests ah.vm={vm} ah.host={host} ah.epoch={epoch}",
             "-serial", $"file:{Serial}", "-drive", $"file={Image},format=raw,if=virtio");
 
-        protected override KernelCalls Kernel => Bench.Kernel with
+        protected override BlockingSystemCalls Kernel => Bench.Kernel with
         {
             Spawn = (program, arguments, log) =>
             {

@@ -23,7 +23,7 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
         foreach (var name in EtcdCluster.Names)
         {
             await Eventually.TrueAsync(() => leadership.MoveToAsync(name), $"move to {name}");
-            LeaderReport? report = null;
+            EtcdLeaderReport? report = null;
             await Eventually.TrueAsync(async () => (report = await leadership.LookAsync()).Sure, "agreement");
             Assert.Equal(name, report!.Leader);
             Assert.All(report.Members, m => Assert.True(m.Answered, m.Detail));
@@ -40,7 +40,7 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
         var leadership = new EtcdLeadership(members);
         var before = await leadership.LookAsync();
         cluster.Freeze(old);
-        LeaderReport? report = null;
+        EtcdLeaderReport? report = null;
         await Eventually.TrueAsync(
             async () => (report = await leadership.LookAsync()) is { Sure: true } && report.Leader != old, "another leader");
         Assert.True(report!.Term > before.Term);

@@ -27,12 +27,12 @@ internal sealed class Bench : IAsyncDisposable
     /// The kernel's own calls, waited for as long as tests may take: a process of another test that gets no processor while its memory is
     /// locked holds back a search for seconds.
     /// </summary>
-    public static KernelCalls Kernel { get; } = new() { SearchTimeout = Generous };
+    public static BlockingSystemCalls Kernel { get; } = new() { SearchTimeout = Generous };
 
     public HostHypervisor Driver(string binary = "qemu-system-x86_64", double patience = 30) => Driver(Kernel, binary, patience);
 
     public HostHypervisor Driver(
-        KernelCalls kernel,
+        BlockingSystemCalls kernel,
         string binary = "qemu-system-x86_64",
         double patience = 30,
         double killPatience = 20,

@@ -28,7 +28,7 @@ internal sealed class ChannelSecrets(string channel, IReadOnlyDictionary<string,
     public string Required(string option) => Read(WebhookOptions.SecretName(channel, option))?.Trim() ?? throw Missing(KeyOf(option));
 
     /// <summary>The error for a key that this member lacks.</summary>
-    public static DeliveryException Missing(string key) =>
+    public static NotificationDeliveryException Missing(string key) =>
         new($"this member has no {key} in member.secrets: add it to the member's file, and restart the agent");
 
     /// <summary>A server's answer as one short line without secrets.</summary>

@@ -16,12 +16,12 @@ internal static class CommandChannel
         using var program = Start(words, notice);
         try
         {
-            var said = UserProgram.BeginningAsync(program.StandardError.BaseStream, cancel);
+            var said = ConfiguredProgramRunner.BeginningAsync(program.StandardError.BaseStream, cancel);
             _ = program.StandardOutput.BaseStream.CopyToAsync(Stream.Null, cancel);
             await WriteAsync(program, notice, cancel);
             await program.WaitForExitAsync(cancel);
             if (program.ExitCode == 0) return;
-            throw new DeliveryException($"{words[0]} exited with code {program.ExitCode}: {await said}");
+            throw new NotificationDeliveryException($"{words[0]} exited with code {program.ExitCode}: {await said}");
         }
         catch (OperationCanceledException)
         {
@@ -40,12 +40,13 @@ internal static class CommandChannel
         ];
         try
         {
-            return UserProgram.Start(words, variables);
+            return ConfiguredProgramRunner.Start(words, variables);
         }
         catch (Win32Exception e)
         {
             var why = Marshal.GetPInvokeErrorMessage(e.NativeErrorCode);
-            throw new DeliveryException($"{words[0]} cannot be started ({why}): it must exist and be executable on every member");
+            throw new NotificationDeliveryException(
+                $"{words[0]} cannot be started ({why}): it must exist and be executable on every member");
         }
     }
 

@@ -34,9 +34,9 @@ internal static class MailChannel
         {
             // The caller sees that from the refusals.
         }
-        catch (Exception e) when (e is not (DeliveryException or OperationCanceledException))
+        catch (Exception e) when (e is not (NotificationDeliveryException or OperationCanceledException))
         {
-            throw new DeliveryException(Explain(e, channel, trust, secrets, client.IsConnected));
+            throw new NotificationDeliveryException(Explain(e, channel, trust, secrets, client.IsConnected));
         }
         await QuitAsync(client, cancel);
         return client.Refused;
@@ -77,7 +77,7 @@ internal static class MailChannel
         }
         catch (OperationCanceledException) when (security != SecureSocketOptions.SslOnConnect)
         {
-            throw new DeliveryException(
+            throw new NotificationDeliveryException(
                 $"{channel.Options["server"]} does not answer: check the firewall; "
                 + "if the port expects TLS, as 465 does, set security = tls");
         }

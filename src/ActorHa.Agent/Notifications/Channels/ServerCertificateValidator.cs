@@ -26,11 +26,11 @@ internal sealed class ServerCertificateValidator
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new DeliveryException($"ca-file {_caFile} cannot be read on this member: every member needs that file");
+            throw new NotificationDeliveryException($"ca-file {_caFile} cannot be read on this member: every member needs that file");
         }
         catch (CryptographicException)
         {
-            throw new DeliveryException($"ca-file {_caFile} contains no certificate");
+            throw new NotificationDeliveryException($"ca-file {_caFile} contains no certificate");
         }
     }
 

@@ -31,17 +31,18 @@ internal static class WebhookChannel
             var status = $"{(int)answer.StatusCode} {secrets.Clean(answer.ReasonPhrase ?? "")}".TrimEnd();
             var said = secrets.Clean(text) is { Length: > 0 } clean ? $": {clean}" : "";
             var hint = (int)answer.StatusCode is >= 300 and < 400 ? " (redirects are not followed: use the final address)" : "";
-            throw new DeliveryException($"the answer was {status}{said}{hint}");
+            throw new NotificationDeliveryException($"the answer was {status}{said}{hint}");
         }
         catch (HttpRequestException e)
         {
-            throw new DeliveryException(trust.Explain(e, server) ?? $"the request to {server} failed ({e.HttpRequestError})");
+            throw new NotificationDeliveryException(trust.Explain(e, server) ?? $"the request to {server} failed ({e.HttpRequestError})");
         }
     }
 
     private static Uri SecretUrl(ChannelSecrets secrets) =>
         WebhookOptions.ParseUrl(secrets.Required(WebhookOptions.Url))
-        ?? throw new DeliveryException($"{secrets.KeyOf(WebhookOptions.Url)} must contain only an HTTP URL without a user name");
+        ?? throw new NotificationDeliveryException(
+            $"{secrets.KeyOf(WebhookOptions.Url)} must contain only an HTTP URL without a user name");
 
     private static HttpRequestMessage Request(Uri url, WebhookMessage message, NotifyConfig channel, ChannelSecrets secrets)
     {
@@ -62,7 +63,7 @@ internal static class WebhookChannel
     }
 
     private static string HeaderValue(string value, string key) =>
-        WebhookOptions.IsHeaderValue(value) ? value : throw new DeliveryException($"{key} must contain one line of ASCII");
+        WebhookOptions.IsHeaderValue(value) ? value : throw new NotificationDeliveryException($"{key} must contain one line of ASCII");
 
     private static async Task<string> BeginningAsync(HttpResponseMessage answer, CancellationToken cancel)
     {

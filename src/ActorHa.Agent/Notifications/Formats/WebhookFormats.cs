@@ -24,6 +24,6 @@ public static class WebhookFormats
     public static IWebhookFormat Of(NotifyConfig channel)
     {
         var name = channel.Options.GetValueOrDefault("format", WebhookOptions.DefaultFormat);
-        return All.GetValueOrDefault(name) ?? throw new DeliveryException($"this version does not know the format {name}");
+        return All.GetValueOrDefault(name) ?? throw new NotificationDeliveryException($"this version does not know the format {name}");
     }
 }

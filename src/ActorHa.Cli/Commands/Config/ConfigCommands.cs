@@ -8,7 +8,7 @@ using Command = System.CommandLine.Command;
 namespace ActorHa.Cli.Commands;
 
 /// <summary>The options of <c>config apply</c>.</summary>
-internal sealed record ApplyOptions(bool Yes, string[] AllowOldDisks, bool Overwrite)
+internal sealed record ConfigApplyOptions(bool Yes, string[] AllowOldDisks, bool Overwrite)
 {
     /// <summary>Whether a text is applied even if only its comments or layout differ.</summary>
     public bool CommentsCount { get; init; }
@@ -45,7 +45,7 @@ internal static class ConfigCommands
         act(diffCommand, (call, parsed) => DiffAsync(call, FileArguments.PathOf(parsed.GetRequiredValue(diff))));
         act(applyCommand, (call, parsed) =>
         {
-            var options = new ApplyOptions(parsed.GetValue(yes), parsed.GetValue(old) ?? [], parsed.GetValue(overwrite));
+            var options = new ConfigApplyOptions(parsed.GetValue(yes), parsed.GetValue(old) ?? [], parsed.GetValue(overwrite));
             return ApplyAsync(call, FileArguments.PathOf(parsed.GetRequiredValue(apply)), options);
         });
         act(editCommand, (call, parsed) => ConfigEditCommand.RunAsync(call, parsed.GetValue(sure)));
@@ -108,7 +108,7 @@ internal static class ConfigCommands
     public static async Task<int> DiffAsync(CommandContext call, string file) =>
         await DifferenceAsync(call, file, toApply: false) is { } difference && Print(call, difference) >= 0 ? ExitCodes.Ok : ExitCodes.Bad;
 
-    public static async Task<int> ApplyAsync(CommandContext call, string file, ApplyOptions options)
+    public static async Task<int> ApplyAsync(CommandContext call, string file, ConfigApplyOptions options)
     {
         var (yes, allowOldDisks, overwrite) = options;
         if (await DifferenceAsync(call, file, toApply: true) is not { } difference) return ExitCodes.Bad;

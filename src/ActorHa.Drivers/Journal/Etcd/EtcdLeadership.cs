@@ -17,7 +17,7 @@ public sealed class EtcdLeadership(EtcdConnections members)
     private static readonly TimeSpan MoveLimit = TimeSpan.FromSeconds(8);
 
     /// <summary>Asks all members at once for their status; takes at most one second, also where a member is frozen.</summary>
-    public async Task<LeaderReport> LookAsync(CancellationToken cancel = default)
+    public async Task<EtcdLeaderReport> LookAsync(CancellationToken cancel = default)
     {
         ImmutableArray<EtcdMemberStatus> seen =
             [.. await Task.WhenAll(Enumerable.Range(0, members.Channels.Length).Select(i => StatusAsync(i, cancel)))];
@@ -28,7 +28,7 @@ public sealed class EtcdLeadership(EtcdConnections members)
         var leader = leaderId == 0
             ? null
             : seen.FirstOrDefault(s => s.Answered && s.MemberId == leaderId)?.Member ?? await NameAsync(leaderId, cancel);
-        return new LeaderReport(leader, term, leaderId != 0 && votes > seen.Length / 2, seen);
+        return new EtcdLeaderReport(leader, term, leaderId != 0 && votes > seen.Length / 2, seen);
     }
 
     /// <summary>
@@ -86,7 +86,7 @@ public sealed class EtcdLeadership(EtcdConnections members)
 /// <param name="Term">The highest term.</param>
 /// <param name="Sure">A majority of all members name this leader in this term. Not sure: it may be a leader of the past.</param>
 /// <param name="Members">Each member's status, in the options' order.</param>
-public sealed record LeaderReport(MemberName? Leader, ulong Term, bool Sure, ImmutableArray<EtcdMemberStatus> Members);
+public sealed record EtcdLeaderReport(MemberName? Leader, ulong Term, bool Sure, ImmutableArray<EtcdMemberStatus> Members);
 
 /// <summary>Answer of one etcd member to a status call; fields of <c>etcdserverpb.StatusResponse</c>.</summary>
 /// <param name="Member">The member.</param>

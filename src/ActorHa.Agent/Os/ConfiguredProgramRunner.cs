@@ -6,7 +6,7 @@ using ActorHa.Core;
 namespace ActorHa.Agent.Os;
 
 /// <summary>Runs a program that the configuration names.</summary>
-internal static class UserProgram
+internal static class ConfiguredProgramRunner
 {
     /// <summary>The number of bytes that <see cref="Excerpt"/> needs at most.</summary>
     public const int MaxExcerptBytes = MaxExcerptLength * 4;

@@ -12,7 +12,7 @@ namespace ActorHa.Agent.History;
 /// <param name="database">The history database.</param>
 /// <param name="readModel">Receives the entries that the state refers to.</param>
 /// <param name="log">The log.</param>
-public sealed class SnapshotLoader(HistoryDatabase database, ClusterReadModel readModel, ILogger log)
+public sealed class StateSnapshotLoader(HistoryDatabase database, ClusterReadModel readModel, ILogger log)
 {
     /// <summary>The newest state; null where there is none, or none that can be read.</summary>
     public SnapshotOffered? Read()
@@ -21,7 +21,7 @@ public sealed class SnapshotLoader(HistoryDatabase database, ClusterReadModel re
         try
         {
             using var connection = database.Open();
-            if (ArchivedState.Newest(connection) is not var (head, state)) return null;
+            if (ArchivedClusterState.Newest(connection) is not var (head, state)) return null;
             readModel.Recall(Entries(connection, head.Lineage, state));
             return new SnapshotOffered(head, state);
         }

@@ -7,7 +7,7 @@ using ActorHa.Hocon;
 namespace ActorHa.Configuration;
 
 /// <summary>The <c>health</c> block of a VM.</summary>
-internal static class HealthReader
+internal static class VmHealthConfigReader
 {
     private const int MaxProbes = 1000;
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Hour = TimeSpan.FromHours(1), Day = TimeSpan.FromDays(1);

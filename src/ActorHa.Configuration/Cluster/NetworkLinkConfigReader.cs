@@ -6,7 +6,7 @@ using ActorHa.Hocon;
 namespace ActorHa.Configuration;
 
 /// <summary><c>cluster.links</c>: for each further link, the members' addresses on it.</summary>
-internal static class LinkReader
+internal static class NetworkLinkConfigReader
 {
     /// <summary>As many as corosync has beside its first.</summary>
     private const int MaxLinks = 7;

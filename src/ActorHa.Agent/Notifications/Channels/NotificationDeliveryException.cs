@@ -1,7 +1,7 @@
 namespace ActorHa.Agent.Notifications.Channels;
 
 /// <summary>A channel has not accepted a notification. The message is for an administrator, and contains no secret.</summary>
-public sealed class DeliveryException(string message) : Exception(message);
+public sealed class NotificationDeliveryException(string message) : Exception(message);
 
 /// <summary>A mail server has refused one recipient.</summary>
 /// <param name="Address">As it is written in the configuration.</param>

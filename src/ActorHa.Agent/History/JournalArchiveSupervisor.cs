@@ -3,9 +3,10 @@ using Akka.Actor;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// Supervises an <see cref="ArchiveWriter"/>, so that its failure stops only the writer. A failed top-level actor would end the agent.
+/// Supervises an <see cref="JournalArchiveWriter"/>, so that its failure stops only the writer. A failed top-level actor would end the
+/// agent.
 /// </summary>
-public sealed class ArchiveSupervisor(Props writer) : UntypedActor
+public sealed class JournalArchiveSupervisor(Props writer) : UntypedActor
 {
     private IActorRef _writer = ActorRefs.Nobody;
 

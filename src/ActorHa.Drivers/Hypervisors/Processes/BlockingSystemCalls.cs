@@ -4,7 +4,7 @@ namespace ActorHa.Drivers.Hypervisors.Processes;
 /// The system calls that can block for as long as a process or a disk is stuck. An order waits for all of them with a timeout, except for
 /// executing a program. Tests replace them.
 /// </summary>
-internal sealed record KernelCalls
+internal sealed record BlockingSystemCalls
 {
     /// <summary>A small file, as a rule of <c>/proc</c>; null where it is not there (any more).</summary>
     internal Func<string, byte[]?> Read { get; init; } = ProcessTable.ReadFile;

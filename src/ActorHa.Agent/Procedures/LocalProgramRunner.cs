@@ -5,7 +5,7 @@ using ActorHa.Agent.Os;
 namespace ActorHa.Agent.Procedures;
 
 /// <summary>Runs a program of this host for its output. It blocks, and every failure is an <see cref="IOException"/>.</summary>
-internal static class HostProgram
+internal static class LocalProgramRunner
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
@@ -28,12 +28,13 @@ internal static class HostProgram
     {
         try
         {
-            var run = new ProcessRunner(Timeout) { MaxErrorBytes = UserProgram.MaxExcerptBytes }.Run(UserProgram.StartInfo(words, []));
+            var run = new ProcessRunner(Timeout) { MaxErrorBytes = ConfiguredProgramRunner.MaxExcerptBytes }
+                .Run(ConfiguredProgramRunner.StartInfo(words, []));
             return run.ExitCode switch
             {
                 0 => run.Output.Result,
                 null => throw new IOException($"{words[0]} did not exit within {Timeout.TotalSeconds:0} s"),
-                _ => throw new IOException($"{words[0]} has failed: {UserProgram.Excerpt(run.Errors.Result)}"),
+                _ => throw new IOException($"{words[0]} has failed: {ConfiguredProgramRunner.Excerpt(run.Errors.Result)}"),
             };
         }
         catch (Win32Exception e)

@@ -4,15 +4,15 @@ using Akka.Actor;
 
 namespace ActorHa.Agent.History;
 
-/// <summary>An asynchronous client of an <see cref="ArchiveWriter"/>. Each request completes or throws.</summary>
-internal sealed class ArchiveWriterClient : IAsyncDisposable
+/// <summary>An asynchronous client of an <see cref="JournalArchiveWriter"/>. Each request completes or throws.</summary>
+internal sealed class JournalArchiveWriterClient : IAsyncDisposable
 {
     /// <summary>This timeout is longer than the persistence plugin's own database timeout.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(40);
     private static readonly TimeSpan EndWithin = TimeSpan.FromSeconds(5);
     private readonly IActorRef _writer;
 
-    private ArchiveWriterClient(long generation, IActorRef writer, long index, string hash) =>
+    private JournalArchiveWriterClient(long generation, IActorRef writer, long index, string hash) =>
         (Generation, _writer, Index, Hash) = (generation, writer, index, hash);
 
     /// <summary>The journal generation.</summary>
@@ -25,16 +25,16 @@ internal sealed class ArchiveWriterClient : IAsyncDisposable
     public string Hash { get; private set; }
 
     /// <summary>Starts a writer that continues after the last archived entry of a generation.</summary>
-    public static async Task<ArchiveWriterClient> OpenAsync(
+    public static async Task<JournalArchiveWriterClient> OpenAsync(
         ActorSystem actors, DbConnection connection, long generation, CancellationToken cancel)
     {
         var begun = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var props = Props.Create(() => new ArchiveWriter(generation, begun));
-        var writer = actors.ActorOf(Props.Create(() => new ArchiveSupervisor(props)));
+        var props = Props.Create(() => new JournalArchiveWriter(generation, begun));
+        var writer = actors.ActorOf(Props.Create(() => new JournalArchiveSupervisor(props)));
         try
         {
             var index = await begun.Task.WaitAsync(TimeLimit, cancel);
-            return new ArchiveWriterClient(
+            return new JournalArchiveWriterClient(
                 generation, writer, index, index == 0 ? "" : JournalCodec.Hash(HistorySchema.Entry(connection, generation, index)));
         }
         catch
@@ -47,13 +47,13 @@ internal sealed class ArchiveWriterClient : IAsyncDisposable
     /// <summary>Archives the next entries atomically.</summary>
     public async Task KeepAsync(IReadOnlyList<byte[]> entries, CancellationToken cancel)
     {
-        await AskAsync(new ArchiveEntries(entries), cancel);
+        await AskAsync(new ArchiveJournalEntries(entries), cancel);
         (Index, Hash) = (Index + entries.Count, JournalCodec.Hash(entries[^1]));
     }
 
     /// <summary>Archives the state at this head.</summary>
     public Task KeepAsync(JournalHead head, ClusterState state, CancellationToken cancel) =>
-        AskAsync(new ArchiveSnapshot(ArchivedState.Write(head, state)), cancel);
+        AskAsync(new ArchiveStateSnapshot(ArchivedClusterState.Write(head, state)), cancel);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

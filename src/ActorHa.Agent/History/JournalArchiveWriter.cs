@@ -7,7 +7,7 @@ namespace ActorHa.Agent.History;
 /// Stores the entries of one journal generation as opaque bytes under their indexes, and snapshots of the state. Akka stops this actor
 /// when a write fails, and <see cref="JournalArchiver"/> starts another.
 /// </summary>
-internal sealed class ArchiveWriter : UntypedPersistentActor
+internal sealed class JournalArchiveWriter : UntypedPersistentActor
 {
     private readonly TaskCompletionSource<long> _begun;
     private IActorRef _asker = ActorRefs.Nobody;
@@ -15,7 +15,7 @@ internal sealed class ArchiveWriter : UntypedPersistentActor
 
     /// <param name="generation">The journal generation.</param>
     /// <param name="begun">Completed with the index of the newest archived entry.</param>
-    public ArchiveWriter(long generation, TaskCompletionSource<long> begun)
+    public JournalArchiveWriter(long generation, TaskCompletionSource<long> begun)
     {
         (PersistenceId, _begun) = (IdOf(generation), begun);
         (JournalPluginId, SnapshotPluginId) = (PersistenceConfig.Journal, PersistenceConfig.Snapshots);
@@ -41,7 +41,7 @@ internal sealed class ArchiveWriter : UntypedPersistentActor
     {
         switch (message)
         {
-            case ArchiveEntries keep:
+            case ArchiveJournalEntries keep:
                 _asker = Sender;
                 var left = keep.Entries.Count;
                 PersistAll(keep.Entries, _ =>
@@ -49,7 +49,7 @@ internal sealed class ArchiveWriter : UntypedPersistentActor
                     if (--left == 0) Answer(Status.Success.Instance);
                 });
                 break;
-            case ArchiveSnapshot keep:
+            case ArchiveStateSnapshot keep:
                 (_asker, _saving) = (Sender, LastSequenceNr);
                 SaveSnapshot(keep.Bytes);
                 break;
@@ -81,7 +81,7 @@ internal sealed class ArchiveWriter : UntypedPersistentActor
 }
 
 /// <summary>Asks the writer to store the next entries atomically.</summary>
-internal sealed record ArchiveEntries(IReadOnlyList<byte[]> Entries);
+internal sealed record ArchiveJournalEntries(IReadOnlyList<byte[]> Entries);
 
 /// <summary>Asks the writer to store the state after the last entry.</summary>
-internal sealed record ArchiveSnapshot(byte[] Bytes);
+internal sealed record ArchiveStateSnapshot(byte[] Bytes);

@@ -6,7 +6,7 @@ using ActorHa.Hocon;
 namespace ActorHa.Configuration;
 
 /// <summary>Reads the notification channels in <c>cluster.notify</c>. Each kind of channel has a line in <see cref="Channels"/>.</summary>
-internal static class NotifyReader
+internal static class NotificationConfigReader
 {
     private static readonly Dictionary<string, Func<string, Section, ConfigWarnings, IEnumerable<(string, string)>>> Channels = new()
     {

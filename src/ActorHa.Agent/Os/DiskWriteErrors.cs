@@ -3,7 +3,7 @@ using System.Net.Sockets;
 namespace ActorHa.Agent.Os;
 
 /// <summary>Recognises the errors of a full or read-only disk, after which the agent continues without writing.</summary>
-public static class WriteErrors
+public static class DiskWriteErrors
 {
     // The errno values of Linux.
     private const int NoSpace = 28;

@@ -4,7 +4,7 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Agent.Api;
 
 /// <summary>Says what part a journal entry has in an incident or a move.</summary>
-internal static class HistoryStepMapper
+internal static class JournalEntryStepMapper
 {
     /// <summary>
     /// An entry with several kinds of events gets the first kind in this list. For example, a proof of power-off also assigns VMs.

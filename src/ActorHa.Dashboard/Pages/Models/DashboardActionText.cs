@@ -1,10 +1,10 @@
 using ActorHa.Ports.Api;
-using static ActorHa.Dashboard.ActionKind;
+using static ActorHa.Dashboard.DashboardActionKind;
 
 namespace ActorHa.Dashboard.Pages;
 
 /// <summary>Which buttons a page has, what they say, and how far their work is.</summary>
-internal static class ActionText
+internal static class DashboardActionText
 {
     public static IEnumerable<DashboardAction> Of(VmDto vm, StatusDto status)
     {

@@ -5,7 +5,7 @@ using ActorHa.Core;
 namespace ActorHa.Agent.History;
 
 /// <summary>The format of a snapshot in the history database: a line with the journal's head, followed by the encoded state.</summary>
-public static class ArchivedState
+public static class ArchivedClusterState
 {
     /// <summary>The stored form.</summary>
     public static byte[] Write(JournalHead head, ClusterState state) =>
