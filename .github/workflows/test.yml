@@ -1,0 +1,34 @@
+name: Test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      image: debian:12
+      # The lab creates namespaces and control groups. --init reaps the processes of the hosts that it kills.
+      options: --privileged --init --cgroupns=host
+    steps:
+      # Without git, the checkout would be an archive without history.
+      - name: Install git and the libraries that .NET needs
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates curl git libicu72 procps xz-utils zlib1g-dev
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # The upgrade tests build earlier versions.
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - run: ops/test
