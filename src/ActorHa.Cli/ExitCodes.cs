@@ -41,6 +41,9 @@ public static class ExitCodes
              standby on --wait: a guest stays on the host
              protection: a host is not protected
              hook status: a hypervisor's hook is not active
+             protect: a host's hook has not become active
+             fence probe: a plug is not ready
+             cluster recover: a guest has not started
              unprotect: a host has not finished giving its VMs back
              watchdog: the change takes effect after a reboot
              doctor: there is a finding
