@@ -65,7 +65,6 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         HookModule.Register(_agent, _cluster);
         HealthModule.Register(_agent, vms);
         _agent.Jobs.Add("failover rehearsal", FailoverRehearsal.RunAsync);
-        if (settings.Role == MemberRole.Host) _agent.Jobs.Add("failover code", FailoverCode.RunAsync);
         _agent.Jobs.Add("memory trim", MemoryTrimmer.RunAsync);
         _decisions = new DecisionModule(_agent, _heartbeats, _fencing, vms, monitors);
         var forecasts = new ForecastModule(_agent, vms, monitors, _history, _cluster);
