@@ -50,13 +50,19 @@ public static class DiskClaims
             if (!mayRun || !s.Config.Vms.ContainsKey(other)) continue;
 
             var look = v.Storage.GetValueOrDefault(other);
-            var isLookDue = look is null && v.SinceLearned(state.Added) < FirstLookWithin;
-            if (isLookDue) return $"waits for the first look at the disks of {other}, which may be the same";
+            if (look is null && IsJustAdded(v, state)) return $"waits for the first look at the disks of {other}, which was just added";
 
             var shared = look?.Identities.Select(disk => disk.Id).Intersect(facts.Identities.Select(disk => disk.Id));
             if (shared?.FirstOrDefault() is { } disk) return new DiskConflict(disk, other, Host: null).Reason;
         }
         return null;
+    }
+
+    /// <summary>The entries that an agent reads at its start are learned together with the first, and are not new.</summary>
+    private static bool IsJustAdded(View v, VmState state)
+    {
+        var age = v.SinceLearned(state.Added);
+        return age < FirstLookWithin && age < v.SinceLearned(1);
     }
 
     /// <summary>A temporary refusal is a reason to wait; any other is a failed start.</summary>

@@ -97,7 +97,8 @@ public sealed class UnmanagedGuestTests
     public void A_start_waits_a_limited_time_for_the_first_look_at_a_new_running_vm()
     {
         var claim = new ClaimDisks(Mail, new() { Identities = [new("base", "wwid-1", IsExact: true)] }, "agent");
-        var c = Case.TheSite().As(A).And(new HostReleased(A, "root")).With(s => s.With(Lists, vm => vm with { Added = s.Index }));
+        var c = Case.TheSite().As(A).Later(1).And(new HostReleased(A, "root"))
+            .With(s => s.With(Lists, vm => vm with { Added = s.Index }));
         c.Commands(claim).ThenNothing("waits for the first look at the disks of lists");
         c.Later(16).Commands(claim).ThenRecords<VmStorageRecorded>();
     }
