@@ -96,8 +96,12 @@ public sealed class HandOverTests
         var state = ClusterState.Empty.With(self, h => h with { Joined = new Incarnation(1) }).With(Mail, v =>
             v with { Owner = new Owner(self, new Incarnation(1)) });
         var quorate = true;
-        var leaves = new ShutdownHandover(() => OwnedVms.By(self, state, new View { Self = self, Run = new AgentRun("run"),
-            Quorate = Volatile.Read(ref quorate) }), _guests, more => _patience = more, _time).RunAsync(accepted: true);
+        var leaves = new ShutdownHandover(() => OwnedVms.By(self, state, new View
+        {
+            Self = self,
+            Run = new AgentRun("run"),
+            Quorate = Volatile.Read(ref quorate)
+        }), _guests, more => _patience = more, _time).RunAsync(accepted: true);
         await LaterAsync(5);
         Assert.Empty(_guests.Asked);
         Volatile.Write(ref quorate, false);

@@ -55,8 +55,11 @@ public sealed class WorkerActorsTests
     {
         await using var stage = new CrewStage(new PowerOnly(), new Broken("fencer"));
         stage.WorkerActors.UpdateState(PowerOnly.Site(Peer, "192.0.2.7"));
-        stage.WorkerActors.Dispatch(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(
-            Peer, new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false)) });
+        stage.WorkerActors.Dispatch(Orders.Nothing with
+        {
+            Fences = Orders.Nothing.Fences.Add(
+            Peer, new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false))
+        });
         Assert.Equal($"fencer-{Peer}", (await Eventually.Done(stage.Escalated)).Actor);
     }
 
@@ -66,8 +69,11 @@ public sealed class WorkerActorsTests
     {
         await using var stage = new CrewStage(new PowerOnly { Off = () => new SwitchAnswer(SwitchResult.Answered, "") });
         stage.WorkerActors.UpdateState(PowerOnly.Site(Peer, "192.0.2.7"));
-        stage.WorkerActors.Dispatch(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(
-            Peer, new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false)) });
+        stage.WorkerActors.Dispatch(Orders.Nothing with
+        {
+            Fences = Orders.Nothing.Fences.Add(
+            Peer, new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false))
+        });
         stage.WorkerActors.Dispatch(Orders.Nothing with { KillAll = true });
         // Skip the other actors' messages. The probe times out if the report never comes.
         while (await stage.Mind.NextAsync<object>() is not FenceProgressReported { Report: { Outcome: FencerOutcome.StoodDown, Switch: 7 } })

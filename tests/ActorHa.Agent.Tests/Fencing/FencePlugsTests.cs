@@ -60,11 +60,22 @@ public sealed class FencePlugsTests
     public async Task Each_level_is_proven_before_it_is_relied_on(string first, string second, bool armed, bool ready, bool wrong)
     {
         var site = PowerOnly.Site(Host, "192.0.2.7");
-        var state = site with { Config = site.Config with { Hosts = site.Config.Hosts.SetItem(Host, site.Config.Hosts[Host]
-            with { Fencing = [new FenceLevel([new FencePlug("ipmi", first)]), new FenceLevel([new FencePlug("ipmi", second)])] }) } };
+        var state = site with
+        {
+            Config = site.Config with
+            {
+                Hosts = site.Config.Hosts.SetItem(Host, site.Config.Hosts[Host]
+            with
+                { Fencing = [new FenceLevel([new FencePlug("ipmi", first)]), new FenceLevel([new FencePlug("ipmi", second)])] })
+            }
+        };
         var print = Arming.Fingerprint(state, Host);
-        await using var bench = new FencePlugs((_, _, plug) => new PowerOnly { Says = new ProtectionCheck(
-            plug == "ready", $"it is {plug}", TimeSpan.FromMilliseconds(plug == "ready" ? 7 : 9)) { Wrong = plug == "wrong" } });
+        await using var bench = new FencePlugs((_, _, plug) => new PowerOnly
+        {
+            Says = new ProtectionCheck(
+            plug == "ready", $"it is {plug}", TimeSpan.FromMilliseconds(plug == "ready" ? 7 : 9))
+            { Wrong = plug == "wrong" }
+        });
         bench.UpdateState(armed ? state.With(Host, h => h with { Armed = print }) : state);
         var protection = await bench.CheckAsync(Host, print, alive: true, TimeSpan.FromSeconds(1), new Instant(0), default);
         Assert.Equal((ready, wrong, $"it is {first} | it is {second}"), (protection.Ready, protection.Wrong, protection.Detail));

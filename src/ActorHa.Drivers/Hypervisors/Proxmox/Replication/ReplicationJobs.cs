@@ -17,10 +17,10 @@ internal sealed class ReplicationJobs(ProxmoxOptions options, ProxmoxProgramRunn
         var states = vm.File.Node == self && File.Exists(file) ? File.ReadAllText(file) : "";
         ReplicationJob? Describe(ProxmoxReplicationJob job) =>
             vm.TargetOf(job) is not { } target ? null : new(job.Id, target, job.IsEnabled)
-        {
-            Failure = job.FailureOn(vm.Home, states, () => LogOf(job)),
-            LastRun = job.LastRunOn(vm.Home, states),
-        };
+            {
+                Failure = job.FailureOn(vm.Home, states, () => LogOf(job)),
+                LastRun = job.LastRunOn(vm.Home, states),
+            };
         return [.. vm.Jobs.Select(Describe).OfType<ReplicationJob>().OrderBy(job => job.Id, StringComparer.Ordinal)];
     }
 
