@@ -284,7 +284,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     /// Notes that a VM runs here, but only if ActorHa started it. A VM that Proxmox migrates has two processes, and Proxmox moves its
     /// configuration.
     /// </summary>
-    public virtual void KeepHouse(VmProcess process)
+    public virtual void OnScanned(VmProcess process)
     {
         if (process.Id is not { } id) return;
         if (process.Epoch is not null) _here[id] = Stopwatch.GetTimestamp();

@@ -36,9 +36,9 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     }
 
     /// <inheritdoc/>
-    public override void KeepHouse(VmProcess process)
+    public override void OnScanned(VmProcess process)
     {
-        base.KeepHouse(process);
+        base.OnScanned(process);
         if (process.Id is { } id) _guests.Look(process, id);
     }
 

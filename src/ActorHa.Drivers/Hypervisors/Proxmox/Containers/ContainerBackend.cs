@@ -110,9 +110,9 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         return Task.CompletedTask;
     }
 
-    public override void KeepHouse(VmProcess process)
+    public override void OnScanned(VmProcess process)
     {
-        base.KeepHouse(process);
+        base.OnScanned(process);
         _exits.Listen();
     }
 
