@@ -91,7 +91,7 @@ create_cluster() {
   # On an emulated kernel QEMU can take longer than the default 10 s to load Ceph's libraries.
   [ "$1" != qemu ] || on "${hosts[*]}" 'echo "member.qemu.start-timeout = 60s" >>/etc/actorha/actorha.conf; systemctl restart actorha-agent'
   until on witness 'actorha protect --yes' 2>>"$lab/init.log"; do
-    [ $((SECONDS - began)) -lt 600 ] || fail "the cluster cannot be protected: see $lab/init.log"
+    [ $((SECONDS - began)) -lt 600 ] || fail "observe mode cannot be ended: see $lab/init.log"
     sleep 2
   done
   # A domain that did not run then stays off.

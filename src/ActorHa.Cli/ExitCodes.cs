@@ -28,10 +28,10 @@ public static class ExitCodes
           2  bad usage, a bad file, or not confirmed by the operator
           3  no answer from the agent, or the output cannot be written; a command may still have been accepted
           4  needs attention:
-             status: this member is not quorate, or no configuration is applied
+             status: this member has no quorum, or no configuration is applied
              status: maintenance is on
              status: the cluster is in observe mode
-             status: a host is not alive, not admitted or not protected
+             status: a host is not online, may not run VMs yet, or cannot be fenced
              status: a VM that should be running is lost, waiting or failed
              status: one of these alarms is active: cluster-stopped, degraded, etcd-silent, failover-would-fail,
                guest-failed, guest-stands-still, guest-unchecked, guest-unreachable, large-packets, local-disk, no-host-left,
@@ -39,7 +39,7 @@ public static class ExitCodes
              forecast: a VM would stay down, or the cluster is in observe mode
              cluster stop: a VM has not stopped
              standby on --wait: a guest stays on the host
-             protection: a host is not protected
+             protection: a host cannot be fenced
              hook status: a hypervisor's hook is not active
              protect: a host's hook has not become active
              fence probe: a plug is not ready

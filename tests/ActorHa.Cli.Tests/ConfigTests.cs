@@ -46,7 +46,7 @@ public sealed class ConfigTests : IDisposable
 
     [Theory]
     [InlineData("listen = \"192.168.41.13:7411\"", "lisen = \"192.168.41.13:7411\"", "members.witness.heartbeat.lisen: found an unknown key, expected \"listen\"")]
-    [InlineData("witness { heartbeat = \"192.168.41.13:7411\"", "witnes { heartbeat = \"192.168.41.13:7411\"", "members.applejack.peers: found rainbowdash, witnes, expected rainbowdash, witness (heartbeats of members that are not listed are ignored)")]
+    [InlineData("witness { heartbeat = \"192.168.41.13:7411\"", "witnes { heartbeat = \"192.168.41.13:7411\"", "members.applejack.peers: found rainbowdash, witnes, expected rainbowdash, witness (heartbeats of members that are not listed are rejected)")]
     [InlineData("cluster = ppnrw", "cluster = other", "members.applejack.cluster: found other, expected ppnrw (the name of the cluster in this file)")]
     [InlineData("listen = \"192.168.41.13:7411\"", "listen = \"192.168.41.13:7412\"", "members.applejack.peers.witness.heartbeat: found 192.168.41.13:7411, expected 192.168.41.13:7412 (where witness listens)")]
     [InlineData("role = witness", "", "members.witness.role: found host, expected witness (that is its role in the cluster section)")]

@@ -52,7 +52,7 @@ public sealed class GuestCommandTests : IAsyncLifetime
         var (code, text, _) = await Run.Plain(agent, "vm", "list");
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Matches(@"(?m)^mail +proxmox 101 +applejack +running +protected$", text);
-        Assert.Matches(@"(?m)^web.* proxmox 105 +rainbowdash +running +unprotected +not added$", text);
+        Assert.Matches(@"(?m)^web.* proxmox 105 +rainbowdash +running +unmanaged +not added$", text);
         Assert.DoesNotContain('\u001b', text);
     }
 
@@ -206,7 +206,7 @@ public sealed class GuestCommandTests : IAsyncLifetime
         agent.Answers["GET /status"] = Samples.Well with { Vms = [Samples.Well.Vms[2] with { Name = "wiki", Host = "applejack" }] };
         await Guests.JoinDomainOffer.MakeAsync(new(terminal with { Host = new(root.FullName, (_, _) => null) }, client, default), "applejack");
         root.Delete(recursive: true);
-        Assert.Contains("unprotected domains: stopped, wiki", said.ToString());
+        Assert.Contains("unmanaged domains: stopped, wiki", said.ToString());
         Assert.Contains("actorha vm add --all", said.ToString());
         if (isPerson) Assert.Equal(["lists", "mail", "wiki"], AppliedConfig.Vms.Keys.Select(vm => vm.Value));
         else Assert.DoesNotContain(agent.Heard, heard => heard.Request.StartsWith("POST", StringComparison.Ordinal));

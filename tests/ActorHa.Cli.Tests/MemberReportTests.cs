@@ -28,13 +28,13 @@ public sealed class MemberReportTests
         var (code, text, _) = await Run.Plain(agent, "status");
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains("""
-            MEMBER       AGENT  UPTIME  HEARS            ETCD SYNCS     CERT  RUNNING VMS
-            applejack    0.2.0  3h05m   all              1.2ms          400d  mail, lists
-            rainbowdash  0.1.0  -       -                -              -     no response:
-                                                                              version 0.1.0
-                                                                              has no word
-                                                                              for others
-            witness      0.2.0  1m      not rainbowdash  140ms, leader  3d    -
+            MEMBER       AGENT  UPTIME  HEARS FROM       DISK LATENCY  RUNNING VMS
+            applejack    0.2.0  3h05m   all              1.2ms         mail, lists
+            rainbowdash  0.1.0  -       -                -             no response: version
+                                                                       0.1.0 has no word for
+                                                                       others
+            witness      0.2.0  1m      not rainbowdash  140ms         -
+            the certificate of witness expires in 3d
             """.ReplaceLineEndings("\n"), string.Join('\n', text.Split('\n').Select(l => l.TrimEnd())), StringComparison.Ordinal);
         Assert.Contains("ALARM not-in-site: rainbowdash lives", text, StringComparison.Ordinal);
     }
@@ -80,6 +80,6 @@ public sealed class MemberReportTests
         // The command's own timeout is out of reach, so only the short wait for that answer can end the call.
         var (code, text, error) = await Run.Plain(agent, "status", "--timeout", "1h").WaitAsync(TimeSpan.FromMinutes(2));
         Assert.Equal((ExitCodes.Ok, ""), (code, error));
-        Assert.Contains("applejack    host     alive", text, StringComparison.Ordinal);
+        Assert.Contains("applejack    host     online", text, StringComparison.Ordinal);
     }
 }

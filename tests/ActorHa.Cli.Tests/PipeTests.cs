@@ -30,7 +30,7 @@ public sealed class PipeTests
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well;
         var (_, text, error) = await ShellAsync($"actorha status --watch --socket '{agent.Socket}' | head -1");
-        Assert.Equal(("ppnrw, seen by applejack (host): configuration 7, journal 1:4711\n", ""), (text, error));
+        Assert.Equal(("ppnrw, seen by applejack (host): configuration 7\n", ""), (text, error));
     }
 
     [NeedsFact("dotnet")]

@@ -14,19 +14,20 @@ public sealed class StatusTests
         var (code, text, error) = await Run.Plain(agent, "status");
         Assert.Equal((ExitCodes.Ok, ""), (code, error));
         AssertPage("""
-            ppnrw, seen by applejack (host): configuration 7, journal 1:4711
-            quorate: a write was accepted 0.4 s ago
+            ppnrw, seen by applejack (host): configuration 7
+            quorum: yes, a write was accepted 0.4 s ago
 
-            MEMBER       ROLE     STATE  HEARD   BOOT  ADMISSION  MEMORY   FENCING
-            applejack    host     alive  itself  i3    yes        14G/22G  ready, 12s
-            rainbowdash  host     alive  80ms    i2    yes        13G/22G  ready, 47s
-            witness      witness  alive  64ms    i1    -          -        -
+            MEMBER       ROLE     STATE   HEARD     TAKES VMS  MEMORY   FENCING
+            applejack    host     online  itself    yes        14G/22G  ready
+            rainbowdash  host     online  80ms ago  yes        13G/22G  ready
+            witness      witness  online  64ms ago  -          -        -
 
-            VM     STATE    HOST         FOR    MEMORY  PRIO  REASON
-            blogs  active   rainbowdash  9d     12G     200   no failover; started on its
-                                                              home
-            mail   active   applejack    3h05m  8G      900   started on its preferred host
-            test   stopped  -            12m    96M     10    stopped by twilight
+            VM     STATE    HOST         FOR    MEMORY  PRIORITY  REASON
+            blogs  running  rainbowdash  9d     12G     200       no failover; started on
+                                                                  its home
+            mail   running  applejack    3h05m  8G      900       started on its preferred
+                                                                  host
+            test   stopped  -            12m    96M     10        stopped by twilight
             """, text);
     }
 
@@ -52,7 +53,7 @@ public sealed class StatusTests
         agent.Answers["GET /status"] = Samples.Well with { Members = [Samples.Well.Members[0] with { Standby = "twilight" }, .. Samples.Well.Members.Skip(1)] };
         var (code, text, _) = await Run.Plain(agent, "status");
         Assert.Equal(ExitCodes.Ok, code);
-        Assert.Contains("applejack    host     alive  itself  i3    standby    14G/22G  ready, 12s", text, StringComparison.Ordinal);
+        Assert.Contains("applejack    host     online  itself    no, standby  14G/22G  ready", text, StringComparison.Ordinal);
         Assert.Contains("applejack is in standby, set by twilight: still there: mail\n", text, StringComparison.Ordinal);
 
         agent.Answers["GET /status"] = (StatusDto)agent.Answers["GET /status"] with { Vms = [Samples.Well.Vms[0], Samples.Well.Vms[2]] };
@@ -67,24 +68,25 @@ public sealed class StatusTests
         var (code, text, _) = await Run.Plain(agent, "status");
         Assert.Equal(ExitCodes.NeedsAttention, code);
         AssertPage("""
-            ppnrw, seen by rainbowdash (host): configuration 7, journal 1:4711
-            NOT QUORATE: no write was accepted for 9 s
+            ppnrw, seen by rainbowdash (host): configuration 7
+            NO QUORUM: no write was accepted for 9 s
             MAINTENANCE: nothing is started, stopped or fenced, for 1h40m more
-            NOT PROTECTED: applejack: ims does not answer
+            applejack CANNOT BE FENCED: ims does not answer
             ALARM fence-device-silent for 3m: ims does not answer: [timeout] after 2 s
 
-            MEMBER       ROLE     STATE    HEARD   BOOT  ADMISSION  MEMORY   FENCING
-            applejack    host     silent   2s      i3    closed     14G/22G  NOT READY
-            rainbowdash  host     alive    itself  i2    joined     13G/22G  ready, 47s
-            witness      witness  unknown  never   -     -          -        -
-            applejack: being switched off by rainbowdash (fence request e8, open for 4s)
+            MEMBER       ROLE     STATE      HEARD   TAKES VMS         MEMORY   FENCING
+            applejack    host     silent     2s ago  no, being fenced  14G/22G  NOT READY
+            rainbowdash  host     online     itself  no, starting up   13G/22G  ready
+            witness      witness  not heard  never   -                 -        -
+            applejack: being switched off by rainbowdash (fencing requested 4s ago)
             applejack was fenced 1 time recently
 
-            VM     STATE     HOST         FOR  MEMORY  PRIO  REASON
-            lists  waiting   -            -    4G      800   does not fit: needs 4G, and
-                                                             rainbowdash, the only host that
-                                                             is open, has 1G left of 22G
-            mail   starting  rainbowdash  2s   8G      900   applejack is proven off
+            VM     STATE     HOST         FOR  MEMORY  PRIORITY  REASON
+            lists  waiting   -            -    4G      800       does not fit: needs 4G, and
+                                                                 rainbowdash, the only host
+                                                                 that is open, has 1G left
+                                                                 of 22G
+            mail   starting  rainbowdash  2s   8G      900       applejack is proven off
 
             BLOCKED ACTIONS
             lists: waits: needs 4G, rainbowdash has 1G left
@@ -102,8 +104,8 @@ public sealed class StatusTests
         agent.Answers["GET /status"] = status;
         var (code, text, _) = await Run.Plain(agent, "status");
         Assert.Equal(ExitCodes.NeedsAttention, code);
-        Assert.Matches("applejack +host +silent +2s +i3 +closed", text);
-        Assert.DoesNotContain("fence request", text, StringComparison.Ordinal);
+        Assert.Matches("applejack +host +silent +2s ago +no, being fenced", text);
+        Assert.DoesNotContain("fencing requested", text, StringComparison.Ordinal);
     }
 
     /// <summary>Where nobody sees it, it is not said to run: a monitoring system believes what stands here.</summary>
@@ -123,7 +125,7 @@ public sealed class StatusTests
         var (code, text, _) = await Run.Plain(agent, "status");
         Assert.Equal(ExitCodes.NeedsAttention, code);
         Assert.Matches("mail +lost +applejack", text);
-        Assert.Matches("applejack +host +powered-off +never +i3 +off", text);
+        Assert.Matches("applejack +host +off +never +no, off", text);
         Assert.DoesNotContain("no failover;", text, StringComparison.Ordinal);
     }
 
@@ -180,7 +182,7 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public async Task A_host_that_is_not_protected_exits_4_though_all_is_quorate()
+    public async Task A_host_that_cannot_be_fenced_exits_4_though_all_is_quorate()
     {
         await using var agent = await FakeAgent.StartAsync();
         // Quorate, and nothing is configured: nothing is protected either.
@@ -189,7 +191,18 @@ public sealed class StatusTests
         agent.Answers["GET /status"] = Samples.Well with { Members = [Samples.Well.Members[0], Samples.Well.Members[1] with { Protection = null }] };
         var (code, text, _) = await Run.Plain(agent, "status");
         Assert.Equal(ExitCodes.NeedsAttention, code);
-        Assert.Contains("NOT PROTECTED: rainbowdash: fencing was never checked", text, StringComparison.Ordinal);
+        Assert.Contains("rainbowdash CANNOT BE FENCED: fencing was never checked", text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, "applejack CANNOT BE FENCED RELIABLY: why")]
+    [InlineData(false, "applejack CANNOT BE FENCED BY A DEVICE: why")]
+    public async Task Status_does_not_deny_that_a_watchdog_may_fence_a_host(bool isOnlyFence, string line)
+    {
+        await using var agent = await FakeAgent.StartAsync();
+        var fencing = new ProtectionDto(false, "why", null) { Watchdog = new(isOnlyFence, "/dev/watchdog0", 38, null, null) };
+        agent.Answers["GET /status"] = Samples.Well with { Members = [Samples.Well.Members[0] with { Protection = fencing }] };
+        Assert.Contains(line, (await Run.Plain(agent, "status")).Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -231,7 +244,7 @@ public sealed class StatusTests
             Vms = [vm],
         };
         var words = (await Run.Plain(agent, "status")).Out.Split();
-        Assert.All(["powered-off", "agent-silent", "192.168.41.11:7411", "ready,"], word => Assert.Contains(word, words));
+        Assert.All(["off", "agent", "down", "192.168.41.11:7411", "ready"], word => Assert.Contains(word, words));
     }
 
     [Theory]
@@ -274,7 +287,7 @@ public sealed class StatusTests
         });
         var (code, text, _) = await new Run().Of(["status", "--watch", "--socket", agent.Socket], interrupt.Token);
         Assert.Equal(ExitCodes.NeedsAttention, code);
-        Assert.Equal(2, text.Split("NOT QUORATE").Length - 1);
+        Assert.Equal(2, text.Split("NO QUORUM").Length - 1);
     }
 
     [Fact]

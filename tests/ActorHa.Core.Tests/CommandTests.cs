@@ -105,7 +105,7 @@ public sealed class CommandTests
         Closed().And(Fenced(A)).Commands(Off(A)).ThenNothing("applejack is already proven off");
         Closed().Commands(Off(A)).ThenNothing("applejack is being fenced already");
         TheSite().And(Asks(B, A)).As(W).Commands(Off(A)).ThenNothing("applejack may not be fenced");
-        TheSite().And(new FencingDisarmed(A, "")).Commands(Off(A)).ThenNothing("applejack is not protected");
+        TheSite().And(new FencingDisarmed(A, "")).Commands(Off(A)).ThenNothing("applejack cannot be fenced");
         TheSite().Commands(Off(A, force: false)).ThenNothing("applejack owns lists, mail, monitor, tickets: move or stop them first");
         TheSite().Commands(Off(A)).ThenRecords<FenceRequested>(r => r.Operator == Op).ThenRecords<FenceSwitching>();
     }

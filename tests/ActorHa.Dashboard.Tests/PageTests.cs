@@ -33,7 +33,7 @@ public sealed class PageTests
         server.Shown = WithFirstHost(Pictures.Healthy(), host => host with { Unmanaged = [Web] });
         using var client = server.Client();
         var overview = await client.GetStringAsync("/");
-        Assert.Contains("Not protected: web (105) on pve1.", overview);
+        Assert.Contains("Unmanaged guests would stay down: web (105) on pve1.", overview);
         Assert.Contains("href=\"/guest?vm=105\"", overview);
         Assert.Contains("actorha vm add", await client.GetStringAsync("/guest?vm=105"));
         Assert.Contains("actorha_unprotected_guest_info{host=\"pve1\",id=\"105\",name=\"web\"} 1", await client.GetStringAsync("/metrics"));

@@ -102,6 +102,6 @@ internal sealed class MemberStatusMapper(
         if (WatchdogProtection.HasFailed(h)) return "; its watchdog has failed its drill";
         if (h.Watchdog is { } promise) return $"; watchdog armed, {promise.Timeout.TotalSeconds:0} s";
         var isNeeded = s.Vms.Keys.Any(vm => s.Owns(host, vm));
-        return isNeeded ? "; not protected by its watchdog" : "; watchdog not armed: no VM is there";
+        return isNeeded ? "; its watchdog is not armed, and cannot fence it" : "; watchdog not armed: no VM is there";
     }
 }

@@ -29,8 +29,8 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         var (state, reason) = host switch
         {
             null => (VmStateDto.Stopped, "not seen running"),
-            { } at when at == v.Self || v.Peer(at).IsHeard => (VmStateDto.Active, "observed, not managed"),
-            { } at => (VmStateDto.Waiting, $"last seen there; {at} is {Heard(at)}"),
+            { } at when at == v.Self || v.Peer(at).IsHeard => (VmStateDto.Active, "only observed"),
+            { } at => (VmStateDto.Waiting, $"last seen there; {Heard(at)}"),
         };
         return new(name.Value, config.Priority, host is not null, state, host?.Value, 0, null, reason, config.MemoryMb, s.MayMove(name));
     }
@@ -125,7 +125,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
 
     private string? WhyUnseen(VmName name) => v.Vms.GetValueOrDefault(name) is { Condition: VmCondition.Unknown } seen ? seen.Detail : null;
 
-    private string WhyLost(VmName name, MemberName host) => $"{host} is {Heard(host)}: {WayOut(name, host)}";
+    private string WhyLost(VmName name, MemberName host) => $"{Heard(host)}: {WayOut(name, host)}";
 
     private string WayOut(VmName name, MemberName host)
     {
@@ -136,7 +136,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
 
     private string Running(VmState vm, MemberName host, string? ifLost)
     {
-        if (host != v.Self && !v.Peer(host).IsHeard) return $"not confirmed: {host} is {Heard(host)}";
+        if (host != v.Self && !v.Peer(host).IsHeard) return $"not confirmed: {Heard(host)}";
         string[] parts =
         [
             vm.StartedWith is null ? "" : "runs with an older definition: the new one applies at its next start",
@@ -148,5 +148,5 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         return Join(parts);
     }
 
-    private string Heard(MemberName host) => MemberStatusMapper.Say(v.Peer(host).Verdict);
+    private string Heard(MemberName host) => MemberStatusText.SentenceOf(host.Value, MemberStatusMapper.Say(v.Peer(host).Verdict));
 }

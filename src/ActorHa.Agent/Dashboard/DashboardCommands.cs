@@ -21,7 +21,7 @@ internal sealed class DashboardCommands(AgentContext agent, CommandForwarder for
         if (action.Kind == DashboardActionKind.Protect)
             return HostInventory.Unmanaged(state, new(action.Host)).FirstOrDefault(guest => guest.Id == action.Vm) is { } found
                 ? new(true, $"{user} adds {found} of {action.Host} to the configuration, if it passes the checks of actorha vm add")
-                : new(false, $"{action.Host} has no unprotected guest {action.Vm}");
+                : new(false, $"{action.Host} has no unmanaged guest {action.Vm}");
         if (Refusal(action) is { } refusal) return refusal;
         var (path, body) = RequestOf(action, user);
         return CommandPreview.WithConsequences(state, view, _parser.Convert(path, body));

@@ -63,7 +63,7 @@ public static class ForecastMapper
     {
         var (config, h) = (s.Config.Hosts[forecast.Host], s.Host(forecast.Host));
         if (WatchdogProtection.IsAllOf(config))
-            return WatchdogProtection.WhyNot(s, forecast.Host) is { } why ? $"it does not count as protected: {why}" : null;
+            return WatchdogProtection.WhyNot(s, forecast.Host) is { } why ? $"it cannot be fenced reliably: {why}" : null;
         if (forecast.WatchdogWait is not null || !Bmcs.AreAllOf(s.Config, config)) return null;
         if (s.Config.Accepts(Bmcs.Risk, forecast.Host.Value)) return null;
         var isArmed = h.Watchdog is not null || (s.IsObserving && config.Watchdog is not null);

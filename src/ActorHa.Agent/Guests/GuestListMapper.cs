@@ -31,7 +31,7 @@ public static class GuestListMapper
     /// <summary>For <c>protect</c>: the guests of a host that it would leave out; null = none.</summary>
     public static string? WhyUnprotected(ClusterState s, MemberName host) =>
         NewGuests.Unprotected(s, host).Select(guest => $"{guest}").ToList() is [_, ..] names
-            ? $"guests on {host} would stay unprotected: {UnprotectedGuests.List(names)} ({UnprotectedGuests.Advice})"
+            ? $"guests on {host} would stay unmanaged: {UnprotectedGuests.List(names)} ({UnprotectedGuests.Advice})"
             : null;
 
     private static ListedGuestDto Managed(ClusterState s, VmDto vm, VmForecastDto? outcome)

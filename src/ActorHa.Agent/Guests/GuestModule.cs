@@ -74,7 +74,7 @@ public sealed class GuestModule
         var (self, state) = (_agent.Who.Name, _agent.ReadModel.Now?.State ?? ClusterState.Empty);
         return HostInventory.Unmanaged(state, self).FirstOrDefault(guest => guest.Id == request.Id) is { } found
             ? await AddAsync([NewGuests.IgnoreEntry(found)], PlainText.Short(request.Operator), CancellationToken.None)
-            : $"{self} has no unprotected guest of this name";
+            : $"{self} has no unmanaged guest of this name";
     }
 
     private Task<string?> AddAsync(IReadOnlyList<string> keys, string by, CancellationToken stop) =>

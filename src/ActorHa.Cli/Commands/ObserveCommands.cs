@@ -21,7 +21,7 @@ internal static class ObserveCommands
         var report = new Command("report", "Show what ActorHa would have done in observe mode") { json };
         act(report, (call, parsed) => ReportAsync(call, parsed.GetValue(json)));
         var (on, off) = (Yes(), Yes());
-        var protect = new Command("protect", "End observe mode: list what is missing, then manage the VMs and fence hosts") { on };
+        var protect = new Command("protect", "End observe mode: list what is missing, then protect the managed guests") { on };
         act(protect, (call, parsed) => ProtectAsync(call, parsed.GetValue(on)));
         var unprotect = new Command("unprotect", "Give all VMs back to their hypervisors, still running, and only observe") { off };
         act(unprotect, (call, parsed) => UnprotectAsync(call, parsed.GetValue(off)));
@@ -54,9 +54,9 @@ internal static class ObserveCommands
             foreach (var why in found.Obstacles) await call.RefuseAsync(new CommandResult(false, why));
             return ExitCodes.Refused;
         }
-        await SayAsync(call, List("With protection on:", found.Changes));
+        await SayAsync(call, List("When observe mode ends:", found.Changes));
         // Ask even if the agent does not report observe mode, because it may not have read the journal yet.
-        if (!yes && !call.Terminal.Confirm("Let ActorHa manage these VMs, and power off hosts that fail?")) return ExitCodes.Bad;
+        if (!yes && !call.Terminal.Confirm("Let ActorHa protect these VMs, and power off hosts that fail?")) return ExitCodes.Bad;
         var code = await call.SendAsync(ApiContract.Protect, new ModeCommand(call.Terminal.Operator));
         return code == ExitCodes.Ok && found.AwaitsHooks ? await HookWaiter.WaitAsync(call) : code;
     }

@@ -116,7 +116,7 @@ internal static class DoctorCommand
             output.WriteLine($"  actorha config set timers.suspect-after={ms}ms{loopTimeout}");
         }
 
-        if (cluster is { Status.Observing: true }) output.WriteLine("The cluster only observes: actorha protect turns protection on.");
+        if (cluster is { Status.Observing: true }) output.WriteLine("The cluster is in observe mode until you run actorha protect.");
     }
 }
 

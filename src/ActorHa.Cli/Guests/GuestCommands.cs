@@ -19,8 +19,8 @@ internal static class GuestCommands
         act(list, (call, parsed) => GuestList.PrintAsync(call, parsed.GetValue(json)));
 
         var (added, all, sure) = (Several(ArgumentArity.ZeroOrMore), new Option<bool>("--all"), Yes());
-        all.Description = "Every guest that is not ignored";
-        var add = new Command("add", "Check guests and protect them, without a restart") { added, all, sure };
+        all.Description = "Every unmanaged guest that is not ignored";
+        var add = new Command("add", "Check guests and manage them, without a restart") { added, all, sure };
         add.Validators.Add(result =>
         {
             if (result.GetValue(all) == result.GetValue(added) is [_, ..]) result.AddError("name the guests, or use --all");
@@ -32,7 +32,7 @@ internal static class GuestCommands
         act(release, (call, parsed) => ReleaseAsync(call, parsed.GetRequiredValue(released), parsed.GetValue(yes)));
 
         var ignored = Several(ArgumentArity.OneOrMore);
-        var ignore = new Command("ignore", "Say that guests are meant to be unprotected") { ignored };
+        var ignore = new Command("ignore", "Accept that guests stay unmanaged, and stop warning of them") { ignored };
         act(ignore, (call, parsed) => IgnoreAsync(call, parsed.GetRequiredValue(ignored)));
 
         var vm = new Argument<string>("VM") { Description = "VM name" };

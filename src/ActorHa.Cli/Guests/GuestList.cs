@@ -46,10 +46,19 @@ internal static class GuestList
         var rows = guests.Select(guest => new[]
         {
             guest.Name, ProxmoxGuestKind.Of(guest.Driver) is not null ? $"{guest.Driver} {guest.Id}" : guest.Driver, guest.Host ?? "-",
-            guest.State ?? (guest.Running ? "running" : "stopped"), $"{guest.Protection}".ToLowerInvariant(), guest.Reason,
+            guest.State ?? (guest.Running ? "running" : "stopped"), ProtectionOf(guest), guest.Reason,
         });
         var table = TextTable.Lines([["GUEST", "DRIVER", "HOST", "STATE", "PROTECTION", "REASON"], .. rows]);
         var isOpen = guests.Any(guest => guest is { Managed: false, Protection: GuestProtection.Unprotected });
         return isOpen ? [.. table, "", UnprotectedGuests.Advice] : table;
     }
+
+    /// <summary>The JSON also says "unprotected" of an unmanaged guest, and "ignored" of a managed one that is not to fail over.</summary>
+    private static string ProtectionOf(ListedGuestDto guest) => guest switch
+    {
+        { Protection: GuestProtection.Protected } => "protected",
+        { Managed: true } => "unprotected",
+        { Protection: GuestProtection.Ignored } => "ignored",
+        _ => "unmanaged",
+    };
 }

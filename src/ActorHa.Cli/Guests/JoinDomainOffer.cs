@@ -27,7 +27,7 @@ internal static class JoinDomainOffer
                 .ToDictionary(each => Listed(each.Guest, host), each => each.Files);
             if (found.Count == 0) return;
             var names = UnprotectedGuests.List([.. found.Keys.Select(guest => guest.Name)]);
-            call.Terminal.Out.WriteLine(Terminal.Plain($"This host has unprotected domains: {names}."));
+            call.Terminal.Out.WriteLine(Terminal.Plain($"This host has unmanaged domains: {names}."));
             var add = new AddGuestsOperation(session) { AlwaysAsks = true };
             List<ListedGuestDto> running = [.. found.Keys.Where(guest => guest.Running)];
             var isOffered = call.Terminal.InputIsTerminal && running.Count > 0;
@@ -40,7 +40,7 @@ internal static class JoinDomainOffer
         {
             call.Terminal.Error.WriteLine(Terminal.Plain($"warning: this host's domains were not added: {e.Message}"));
         }
-        call.Terminal.Out.WriteLine("When all members have joined, actorha vm add --all protects the remaining ones.");
+        call.Terminal.Out.WriteLine("When all members have joined, actorha vm add --all adds the remaining ones.");
     }
 
     private static (HostGuest Guest, GuestFilesDto Files) Read(CommandContext call, string file)

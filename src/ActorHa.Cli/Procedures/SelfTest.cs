@@ -83,7 +83,7 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
             if (Member(status, target).Verdict != "alive" || _clock.GetElapsedTime(began) < PowerOffTimeout) return;
             var cause = status.Members.FirstOrDefault(member => member.Verdict != "alive") is { } other
                 ? $"{other.Name} went silent and {target} did not, so their plugs are swapped"
-                : $"{target} is still running: its fence device has ignored the power-off, or has switched another machine";
+                : $"{target} is still running: its fence device did not carry out the power-off, or has switched another machine";
             throw new ProcedureException($"{cause}. The power-off is still pending: start no guest until it has ended (docs/selftest.md)");
         }
     }

@@ -38,7 +38,7 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         if (settings.Dashboard?.Url is { } url) machine.Print($"The dashboard is at {url}");
         foreach (var member in missing) await machine.PrintTokenAsync(settings, member, config.Witnesses.Contains(new(member.Name)));
         call.Terminal.Out.WriteLine();
-        machine.Print("Then run actorha doctor. When you are ready, actorha protect turns protection on.");
+        machine.Print("Then run actorha doctor. When you are ready, actorha protect ends observe mode and protects the guests.");
         foreach (var line in InitWatchdogQuestion.NextSteps(config)) machine.Print(line);
         AdviseOnProxmox(missing.Find(member => config.Witnesses.Contains(new(member.Name))));
         await machine.PrintRemainingAsync(settings, config, _deviceFaults);

@@ -69,12 +69,12 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
     {
         var plan = InitPlan.Make(terminal.Host, options, answers);
         var self = plan.Members.FirstOrDefault(m => answers.Network.IsOwn(m.Address)) ?? plan.Members[0];
-        const string offer = "Install the hook when protection begins, so that Proxmox VE asks the cluster before it starts a VM";
+        const string offer = "Install the hook when observe mode ends, so that Proxmox VE asks the cluster before it starts a VM";
         var isProxmox = Directory.Exists(terminal.Host.At("/etc/pve/nodes"));
         var hook = isProxmox && answers.AssumeYesOrNo(options.Hook, "--hook", offer, usual: true);
         var serve = $"Serve a read-only dashboard on each member, with TLS and a password, on port {DashboardSettings.UsualPort}";
         var dashboard = answers.AssumeYesOrNo(options.Dashboard, "--dashboard", serve, usual: answers.Asks);
-        const string disable = "Disable sleep on the hosts, which are not protected while they can sleep";
+        const string disable = "Disable sleep on the hosts, which cannot be fenced while they can sleep";
         return new(plan, self, hook, dashboard, answers.AssumeYesOrNo(options.DisableSleep, "--disable-sleep", disable, answers.Asks));
     }
 
@@ -85,9 +85,9 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
         if (config.Name == "actorha") Say("Its name appears in alarms, and cannot be changed later. --name gives it another.");
         Say($"Memory for VMs: {string.Join(", ", config.Hosts.Select(h => $"{h.Key} {Units.PrintMebibytes(h.Value.MemoryMb)}"))}");
         Say(config.Vms.Count == 0 ? "No VMs yet." : $"VMs: {string.Join(", ", config.Vms.Select(vm => NameOf(vm.Key, vm.Value)))}");
-        if (choices.InstallsHook) Say("The hook is installed when protection begins: Proxmox VE then asks before it starts a VM.");
+        if (choices.InstallsHook) Say("The hook is installed when observe mode ends: Proxmox VE then asks before it starts a VM.");
         if (choices.HasDashboard) Say($"Each member serves a read-only dashboard on port {DashboardSettings.UsualPort}, with a password.");
-        if (choices.DisablesSleep) Say("Sleep is disabled on each host (systemctl mask), because a host that can sleep is not protected.");
+        if (choices.DisablesSleep) Say("Sleep is disabled on each host (systemctl mask), because a host that can sleep cannot be fenced.");
         foreach (var note in choices.Plan.Notes) Say($"Note: {note}");
         foreach (var line in InitWatchdogQuestion.Consequences(config).Concat(OfWitness(choices))) Say(line);
         var needsWatchdog = config.Hosts.GetValueOrDefault(new(choices.Self.Name))?.Watchdog is not null;

@@ -113,7 +113,7 @@ internal static class InitFenceQuestions
         var mac = answers.Get(given.ElementAtOrDefault(1), option, $"MAC address of {address}", null, WhyNoMac);
         return new DeviceDraft($"plug-{host}")
         {
-            Notes = { $"It protects {host} only after actorha fence drill {host}." },
+            Notes = { $"It can fence {host} only after actorha fence drill {host}." },
             Keys = { ("driver", driver), ("address", address), ("mac", mac) },
         };
     }

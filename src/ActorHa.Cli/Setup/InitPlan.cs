@@ -85,7 +85,7 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         var members = new InitMemberQuestions(options, answers, []).Of(config, file);
         var text = config.ObserveFirst
             ? read.Text
-            : $"{read.Text}\n# Nothing is changed before actorha protect.\ncluster.observe-first = yes\n";
+            : $"{read.Text}\n# Nothing is started, stopped or fenced before actorha protect.\ncluster.observe-first = yes\n";
         return new(text, ClusterConfigReader.Parse(text, file).Whole(), Distinct(members), []);
     }
 

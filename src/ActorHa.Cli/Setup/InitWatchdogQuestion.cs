@@ -47,7 +47,7 @@ internal static class InitWatchdogQuestion
     {
         var hosts = config.Hosts.Values.ToList();
         if (hosts.Exists(WatchdogProtection.IsAllOf))
-            yield return $"With a watchdog alone, a failover takes {UsualTime} by default. It counts as protection only after a drill.";
+            yield return $"With a watchdog alone, a failover takes {UsualTime} by default. It counts as reliable only after a drill.";
         if (hosts.Exists(host => host.Watchdog is not null)) yield return $"Watchdogs are used. {Price}";
         if (hosts.Exists(host => host.Watchdog is null && Bmcs.AreAllOf(config, host)))
             yield return "After a pulled cord a BMC is silent too, so the VMs wait for an operator. --watchdog yes would fail them over.";

@@ -16,7 +16,7 @@ internal static class RemainingSetupSteps
         if (!File.Exists(new SetupFiles(terminal.Host).DisableSleep))
         {
             if (!mayAsk || !terminal.InputIsTerminal) return;
-            terminal.Out.Write("A host that can sleep is not protected. Disable sleep here? [Y/n] ");
+            terminal.Out.Write("A host that can sleep cannot be fenced. Disable sleep here? [Y/n] ");
             terminal.Out.Flush();
             if (terminal.In.ReadLine()?.Trim().ToLowerInvariant() is not ("" or "y" or "yes")) return;
         }

@@ -23,7 +23,7 @@ internal sealed class SetupCommands(Action<Command, Func<CommandContext, ParseRe
         var plugs = Texts("--plug", "HOST=PLUG", "Each host's slot, its BMC's ADDRESS[,FINGERPRINT], or its smart plug's ADDRESS,MAC");
         var config = FileArguments.Option("--config", "FILE", "Use this cluster section instead of generating one");
         var noVms = new Option<bool>("--no-vms") { Description = "Do not add the VMs that are found" };
-        var hook = Text("--hook", "ANSWER", "Install Proxmox VE's hook on the hosts when protection begins: yes (default) or no");
+        var hook = Text("--hook", "ANSWER", "Install Proxmox VE's hook on the hosts when observe mode ends: yes (default) or no");
         var dashboard = Text("--dashboard", "ANSWER", "Serve the dashboard on every member: yes, or no (default with --yes)");
         var sleep = Text("--disable-sleep", "ANSWER", "Mask systemd's sleep targets on each host: yes, or no (default with --yes)");
         var fences = Text("--witness-fences", "ANSWER", "Give the witness the fence passwords: yes (default) or no");

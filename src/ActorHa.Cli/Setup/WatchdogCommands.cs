@@ -35,7 +35,7 @@ internal sealed class WatchdogCommands(CommandContext call, SetupMachine machine
         machine.Print($"{device.Path} ({device.Identity}) is ready for the agent. actorha watchdog release undoes this.");
         if (device.Path != KernelWatchdog.First)
             machine.Print($"That is not the default: set this host's watchdog.device = \"{device.Path}\"");
-        machine.Print("Once it is configured and protection is on, test it: actorha fence drill HOST --watchdog");
+        machine.Print("Once it is configured and observe mode has ended, test it: actorha fence drill HOST --watchdog");
         return ExitCodes.Ok;
     }
 

@@ -12,7 +12,7 @@ internal static class ProtectionView
         foreach (var host in hosts)
         {
             var p = host.Protection;
-            Line(terminal, $"{host.Name}: {(p is { Ready: true } ? "protected" : "NOT PROTECTED")}");
+            Line(terminal, Headline(host));
             Line(terminal, $"  because       {p?.Detail ?? "fencing was never checked"}");
             if (p?.Watchdog is { } watchdog) PrintWatchdog(terminal, host.Name, watchdog);
             if (p?.Watchdog is { IsOnlyFence: true }) continue;
@@ -30,6 +30,13 @@ internal static class ProtectionView
         }
         foreach (var silent in site?.Members.Where(m => m.Word is null) ?? [])
             Line(terminal, $"no response from {silent.Name}: {silent.WhyNot}");
+    }
+
+    /// <summary>Says whether the host can be fenced, in capitals if it cannot.</summary>
+    public static string Headline(MemberDto host)
+    {
+        var fencing = MemberStatusText.FencingOf(host.Protection);
+        return $"{host.Name} {(host.Protection is { Ready: true } ? fencing : fencing.ToUpperInvariant())}";
     }
 
     private static void PrintWatchdog(Terminal terminal, string host, WatchdogDto watchdog)

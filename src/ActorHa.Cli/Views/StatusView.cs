@@ -19,9 +19,8 @@ internal static class StatusView
         if (status.Situation is { } situation) Situation(canvas, situation);
         if (status.Observing) Line(canvas, "OBSERVE MODE: nothing is started, stopped or fenced until actorha protect", Odd);
         if (status.GivingBack is [_, ..] hosts) Line(canvas, $"still giving VMs back: {string.Join(", ", hosts)}", Odd);
-        Line(canvas, $"{status.Cluster}, seen by {status.Member} ({status.Role}): "
-            + $"configuration {status.ConfigNumber}, journal {status.Lineage}:{status.Index}", Head);
-        Line(canvas, status.Quorate ? $"quorate: {status.QuorateDetail}" : $"NOT QUORATE: {status.QuorateDetail}",
+        Line(canvas, $"{status.Cluster}, seen by {status.Member} ({status.Role}): configuration {status.ConfigNumber}", Head);
+        Line(canvas, status.Quorate ? $"quorum: yes, {status.QuorateDetail}" : $"NO QUORUM: {status.QuorateDetail}",
             status.Quorate ? Good : Bad);
         if (status.RecoveryAdvice is { } advice) Line(canvas, advice, Odd);
         if (status.Maintenance.On)
@@ -30,9 +29,9 @@ internal static class StatusView
             Line(canvas, $"MAINTENANCE: nothing is started, stopped or fenced, {end}", Odd);
         }
         foreach (var member in status.Members.Where(m => m.Role == "host" && m.Protection is not { Ready: true }))
-            Line(canvas, $"NOT PROTECTED: {member.Name}: {member.Protection?.Detail ?? "fencing was never checked"}", Bad);
+            Line(canvas, $"{ProtectionView.Headline(member)}: {member.Protection?.Detail ?? "fencing was never checked"}", Bad);
         if (UnprotectedGuests.Of(status.Members) is [_, ..] guests)
-            Line(canvas, $"UNPROTECTED GUESTS: {UnprotectedGuests.List(guests)} (see actorha vm list)", Odd);
+            Line(canvas, $"UNMANAGED GUESTS: {UnprotectedGuests.List(guests)} (see actorha vm list)", Odd);
         foreach (var alarm in status.Alarms.Concat(status.Site?.Alarms ?? []))
             Line(canvas, $"ALARM {alarm.Name}{(alarm.Since is { } since ? $" for {ShortDuration.Of(now - since)}" : "")}: {alarm.Because}",
                 Bad);
@@ -69,21 +68,16 @@ internal static class StatusView
 
     private static void Members(IAnsiConsole canvas, StatusDto status, DateTimeOffset now)
     {
-        var table = NewTable("MEMBER", "ROLE", "STATE", "HEARD", "BOOT", "ADMISSION", "MEMORY", "FENCING");
+        var table = NewTable("MEMBER", "ROLE", "STATE", "HEARD", "TAKES VMS", "MEMORY", "FENCING");
         foreach (var m in status.Members)
             table.AddRow(
                 Cell(m.Name),
                 Cell(m.Role),
-                Cell(m.Verdict, m.Verdict == "alive" ? Good : m.Verdict is "degraded" or "unknown" ? Odd : Bad),
-                Cell(m.Name == status.Member ? "itself" : m.BeatAgeMs is { } beat ? ShortDuration.Of(
-                    TimeSpan.FromMilliseconds(beat)) : "never"),
-                Cell(m.Incarnation > 0 ? $"i{m.Incarnation}" : "-"),
-                Open(m),
+                Cell(MemberStatusText.StateOf(m.Verdict), ColourOf(m.Verdict)),
+                Cell(m.Name == status.Member ? "itself" : LastHeard(m)),
+                TakesVms(m),
                 Cell(m.Role == "host" ? $"{Memory(m.MemoryUsedMb)}/{Memory(m.MemoryTotalMb)}" : "-"),
-                m.Role != "host" ? Cell("-")
-                    : m.Protection is { Ready: true } p
-                        ? Cell(p.AgeMs is { } age ? $"ready, {ShortDuration.Of(TimeSpan.FromMilliseconds(age))}" : "ready", Good)
-                    : Cell("NOT READY", Bad));
+                Fencing(m));
         canvas.WriteLine();
         canvas.Write(table);
         foreach (var link in (status.Links ?? []).GroupBy(path => path.Link))
@@ -95,7 +89,7 @@ internal static class StatusView
         foreach (var m in status.Members.Where(m => m.Verdict is "alive" or "degraded"))
             if (m.ConfigNumber is { } number && number != status.ConfigNumber) Line(canvas, $"{m.Name} has configuration {number}", Odd);
         foreach (var m in status.Members)
-            if (m.FenceRequest is { } request) Line(canvas, $"{m.Name}: {request.Detail} ({Describe(request, now)})", Bad);
+            if (m.FenceRequest is { } request) Line(canvas, $"{m.Name}: {request.Detail}{Age(request, now)}", Bad);
         foreach (var m in status.Members.Where(m => m.Standby is not null))
         {
             var left = status.Vms.Where(v => v.Host == m.Name).Select(v => v.Name).ToList();
@@ -106,20 +100,31 @@ internal static class StatusView
             Line(canvas, $"{m.Name} was fenced {m.Fences} time{(m.Fences == 1 ? "" : "s")} recently", Odd);
     }
 
-    private static string Describe(FenceRequestDto request, DateTimeOffset now)
-    {
-        var name = $"fence request e{request.Number}";
-        return request.Since is { } since ? $"{name}, open for {ShortDuration.Of(now - since)}" : name;
-    }
+    private static string Age(FenceRequestDto request, DateTimeOffset now) =>
+        request.Since is { } since ? $" (fencing requested {ShortDuration.Of(now - since)} ago)" : "";
 
-    private static Text Open(MemberDto m)
+    private static Style ColourOf(string verdict) => verdict switch
+    {
+        "alive" => Good,
+        "degraded" or "unknown" => Odd,
+        _ => Bad,
+    };
+
+    private static string LastHeard(MemberDto m) =>
+        m.BeatAgeMs is { } age ? $"{ShortDuration.Of(TimeSpan.FromMilliseconds(age))} ago" : "never";
+
+    private static Text TakesVms(MemberDto m)
     {
         if (m.Role != "host") return Cell("-");
-        if (m.Off) return Cell("off", Bad);
-        if (m.Closed) return Cell("closed", Bad);
-        if (!m.Admitted) return Cell(m.Incarnation > 0 ? "joined" : "never", Odd);
-        if (m.Leaving) return Cell("leaving", Odd);
-        return m.Standby is not null ? Cell("standby", Odd) : Cell("yes");
+        if (MemberStatusText.WhyNoVms(m) is { } why) return Cell($"no, {why}", m.Off || m.Closed ? Bad : Odd);
+        // A host that had no VM is not fenced when it fails, so the journal records nothing against it.
+        return m.Verdict == "alive" ? Cell("yes") : Cell("when online", Odd);
+    }
+
+    private static Text Fencing(MemberDto m)
+    {
+        if (m.Role != "host") return Cell("-");
+        return m.Protection is { Ready: true } ? Cell("ready", Good) : Cell("NOT READY", Bad);
     }
 
     private static void Vms(IAnsiConsole canvas, StatusDto status, DateTimeOffset now)
@@ -130,11 +135,11 @@ internal static class StatusView
             Line(canvas, "no virtual machines", Style.Plain);
             return;
         }
-        var table = NewTable("VM", "STATE", "HOST", "FOR", "MEMORY", "PRIO", "REASON");
+        var table = NewTable("VM", "STATE", "HOST", "FOR", "MEMORY", "PRIORITY", "REASON");
         foreach (var v in status.Vms)
             table.AddRow(
                 Cell(v.Name),
-                Cell(StateOf(v), v.State switch
+                Cell(v.StateName, v.State switch
                 {
                     VmState.Active when v.Guest?.Failure is not null => Bad,
                     VmState.Active when v.Paused || v.Guest?.Answers == false => Odd,
@@ -150,9 +155,6 @@ internal static class StatusView
                 Wrapping(Why(v)));
         canvas.Write(table);
     }
-
-    /// <summary>This table has always had the JSON value "active" for a running VM, and scripts may search for it.</summary>
-    private static string StateOf(VmDto v) => v.StateName == "running" ? "active" : v.StateName;
 
     private static string Why(VmDto v)
     {
@@ -179,7 +181,7 @@ internal static class StatusView
 
     internal static Text Wrapping(string text) => new(Terminal.Plain(text));
 
-    private static void Line(IAnsiConsole canvas, string text, Style style)
+    internal static void Line(IAnsiConsole canvas, string text, Style style)
     {
         canvas.Write(new Text(Terminal.Plain(text), style));
         canvas.WriteLine();

@@ -33,7 +33,7 @@ internal static class NetworkLinkConfigReader
         {
             if (link.Parsed(name, "an IP address, without a port or a prefix", MemberSettingsReader.AsAddress) is not { } address) continue;
             // Only a warning, so that a member can be removed.
-            if (!members.Contains(new(name))) doubts.Warn(link.KeyOriginOf(name), link.PathOf(name), name, "a member", "it is ignored");
+            if (!members.Contains(new(name))) doubts.Warn(link.KeyOriginOf(name), link.PathOf(name), name, "a member", "it is skipped");
             else if (MemberAddressCheck.IsLoopbackOrAny(address)) link.Refuse(name, $"{address}", MemberAddressCheck.Reached);
             else if (!taken.Add(address)) link.Refuse(name, $"{address} twice", "an address for each member and link");
             else addresses.Add(new(name), $"{address}");

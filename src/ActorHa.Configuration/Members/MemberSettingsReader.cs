@@ -159,7 +159,7 @@ public static class MemberSettingsReader
             section.Violate("endpoint", "https without certificates", string.Join(", ", keys),
                 "etcd members authenticate each other with certificates");
         if (set.Length == 3 && endpoint.Scheme == Uri.UriSchemeHttp && !section.IsBad("endpoint"))
-            section.Violate("endpoint", "http with certificates", "https", "certificates that are not used protect nothing");
+            section.Violate("endpoint", "http with certificates", "https", "http does not use the certificates");
         if (set.Length < 3) return new(endpoint, null) { DataDir = data };
         var paths = keys.ToDictionary(k => k, k => secrets.PathOf(section, k) ?? "");
         foreach (var (key, path) in paths.Where(p => p.Value.Length > 0))

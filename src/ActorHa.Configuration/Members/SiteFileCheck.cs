@@ -118,7 +118,7 @@ public static class SiteFileCheck
         all.Remove(settings.Name);
         if (!all.SetEquals(settings.Peers.Keys))
             yield return new(at, $"members.{name}.peers", settings.Peers.IsEmpty ? "none" : string.Join(", ", settings.Peers.Keys),
-                string.Join(", ", all.Order()), "heartbeats of members that are not listed are ignored");
+                string.Join(", ", all.Order()), "heartbeats of members that are not listed are rejected");
     }
 
     private static string Within(string name, string key) =>

@@ -10,16 +10,19 @@ internal static class ArmingRules
             var (host, h) = configured;
             if (WatchdogProtection.IsAllOf(s.Config.Hosts[host]))
             {
-                RaiseIfUnprotected(host, WatchdogProtection.WhyNotProven(s, host), no);
+                // A watchdog without a drill still ends a fence request, but nothing has shown that it resets the host.
+                if (WatchdogProtection.WhyNotProven(s, host) is { } unproven)
+                    no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} cannot be fenced reliably: {unproven}");
                 continue;
             }
 
             if (s.Config.Hosts[host].Watchdog is not null && WatchdogProtection.HasFailed(h))
-                no.Alarm(AlarmKind.Watchdog, host.Value, $"{host} is not protected by its watchdog: it has failed its drill");
+                no.Alarm(AlarmKind.Watchdog, host.Value, $"{host} cannot be fenced by its watchdog: it has failed its drill");
 
             var check = CheckOfCurrentMapping(v, configured);
             if (check is not null && Change(s, v, configured, check) is { } change) return change;
-            RaiseIfUnprotected(host, WhyUnprotected(s, v, configured, check), no);
+            if (WhyUnprotected(s, v, configured, check) is { } why)
+                no.Alarm(AlarmKind.NotProtected, host.Value, CannotBeFenced(s, host, why));
         }
         return null;
     }
@@ -65,8 +68,11 @@ internal static class ArmingRules
         return check.Ready ? $"{Rule}, and so far only {v.Self} has" : $"{check.Detail}; {Rule}";
     }
 
-    private static void RaiseIfUnprotected(MemberName host, string? why, Refusals no)
+    /// <summary>Says that no fence device will power the host off. If it has a watchdog, that may still fence it.</summary>
+    public static string CannotBeFenced(ClusterState s, MemberName host, string why)
     {
-        if (why is not null) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {why}");
+        var hasWatchdog = s.Config.Hosts.GetValueOrDefault(host)?.Watchdog is not null;
+        var mayBeReset = hasWatchdog && WatchdogProtection.WhyNoProof(s, host) is null;
+        return mayBeReset ? $"{host} cannot be fenced by a device: {why}" : $"{host} cannot be fenced: {why}";
     }
 }

@@ -46,7 +46,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
             return Waits($"{host} has no fence device: its VMs wait for its watchdog");
         // A wrong plug would cut the survivor's power.
         if (Arming.WhyNot(s, host) is { Length: > 0 } unarmed)
-            return Alarm(AlarmKind.NotProtected, $"{host} is not protected: {unarmed}; its VMs wait for it, {OtherWaysToEnd}");
+            return Alarm(AlarmKind.NotProtected, $"{ArmingRules.CannotBeFenced(s, host, unarmed)}; its VMs wait for it, {OtherWaysToEnd}");
         // An operator's request does not depend on this member's verdict.
         if (request.Reason.IsByPerson()) return null;
         if (request.Reason.IsPolicy()) return WhyStale() ?? WhyUnneeded();

@@ -47,7 +47,7 @@ internal static class PowerCommands
     public static Decision? RefuseOff(ClusterState s, View v, MemberName host)
     {
         if (RefuseRequest(s, v, host) is { } refusal) return refusal;
-        return Arming.WhyNot(s, host) is { Length: > 0 } why ? Decision.Refused($"{host} is not protected: {why}") : null;
+        return Arming.WhyNot(s, host) is { Length: > 0 } why ? Decision.Refused(ArmingRules.CannotBeFenced(s, host, why)) : null;
     }
 
     /// <summary>Why this member may not request the fence of a running host, whatever would carry it out; null if it may.</summary>

@@ -20,7 +20,7 @@ public static class ModeCommands
 
     /// <summary>Why a command that would act is refused.</summary>
     public const string OnlyObserves =
-        "the cluster is in observe mode, in which it switches, starts, stops and changes nothing: run actorha protect first";
+        "the cluster is in observe mode, in which it starts, stops and powers off nothing: run actorha protect first";
 
     /// <summary>What keeps protection from being turned on.</summary>
     public static IEnumerable<string> Obstacles(ClusterState s, View v, int? voters)
@@ -65,10 +65,10 @@ public static class ModeCommands
 
     internal static Decision Decide(ClusterState s, View v, Protect c)
     {
-        if (!s.IsObserving) return Decision.Already("the cluster is protected already");
+        if (!s.IsObserving) return Decision.Already("the cluster is not in observe mode");
         if (Obstacles(s, v, c.Voters).ToList() is { Count: > 0 } obstacles) return Decision.Refused(string.Join("; ", obstacles));
         var began = new ProtectionBegan(c.Operator) { InstallsHooks = c.InstallsHooks && WouldInstallHooks(s) };
-        return Decision.Record("protect", $"{c.Operator} turns protection on: running VMs are adopted without a restart", began);
+        return Decision.Record("protect", $"{c.Operator} ends observe mode: running VMs are adopted without a restart", began);
     }
 
     internal static Decision Decide(ClusterState s, View v, Unprotect c)
@@ -85,7 +85,7 @@ public static class ModeCommands
             if (GiveBackRules.WhyBusy(s, vm) is { } why) return Decision.Refused(why);
         return Decision.Record(
             "unprotect",
-            $"{c.Operator} turns protection off: all VMs go back to their hypervisors",
+            $"{c.Operator} begins observe mode: all VMs go back to their hypervisors",
             [.. GiveBackRules.All(s, v), new ProtectionEnded(c.Operator)]);
     }
 

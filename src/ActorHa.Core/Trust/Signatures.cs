@@ -21,7 +21,7 @@ public static class Signatures
         return entry with
         {
             Command = "rejected",
-            Because = "no host has signed this entry, so it is ignored",
+            Because = "no host has signed this entry, so it has no effect",
             Evidence = [],
             Events = [new EntryRejected()],
             StateAfter = JournalCodec.Hash(s.Evolve([new EntryRejected()], entry.Index)),

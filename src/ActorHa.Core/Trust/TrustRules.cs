@@ -68,7 +68,7 @@ public static class TrustRules
             no.Alarm(
                 AlarmKind.NotSigned,
                 "journal",
-                $"entry {trust.Rejected} was ignored, because no host has signed it: somebody may have a witness's files");
+                $"entry {trust.Rejected} was rejected, because no host has signed it: somebody may have a witness's files");
         if (RotationWaits(s) is { } waits && v.SinceLearned(trust.Rotation?.Index ?? trust.Requested) > SlowAfter)
             no.Alarm(AlarmKind.Certificate, "rotation", $"the old secrets still work, because the rotation is not finished: {waits}");
         foreach (var change in trust.Changes)

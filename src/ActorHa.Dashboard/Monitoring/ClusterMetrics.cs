@@ -99,7 +99,7 @@ internal sealed class ClusterMetrics
         const string help = "Guests on the host that are neither managed nor ignored.";
         var hosts = members.Where(member => member.Unmanaged is not null).ToList();
         Gauges("host_unprotected_guests", help, "host", hosts, host => host.Name, host => host.Unmanaged!.Count(guest => !guest.Ignored));
-        var guests = _factory.CreateGauge("actorha_unprotected_guest_info", "A guest that would not fail over.", "host", "id", "name");
+        var guests = _factory.CreateGauge("actorha_unprotected_guest_info", "An unmanaged guest, not ignored.", "host", "id", "name");
         foreach (var host in hosts)
             foreach (var guest in host.Unmanaged!.Where(guest => !guest.Ignored)) guests.WithLabels(host.Name, guest.Id, guest.Name).Set(1);
     }

@@ -96,7 +96,7 @@ internal sealed class ProxmoxHaImport(ImportReport report)
         {
             var what = $"the key {key} of {entry.Kind}:{entry.Id}";
             if (IsGuest(entry)) report.LeftOut(entry.At, $"{what}, which is not known");
-            else report.Unsafe(entry.At, $"{what} is not known, and was ignored: check where its VMs may run");
+            else report.Unsafe(entry.At, $"{what} is not known, and was skipped: check where its VMs may run");
         }
     }
 

@@ -180,7 +180,7 @@ internal sealed class ProxmoxImport(ImportFileReader reader, ImportReport report
         if (config.Pending is { } pending)
             report.Changed(pending, $"{vm.Name}: pending changes take effect at its next start, on any host");
         if (config["protection"] is "1")
-            report.LeftOut(config.AtOf("protection"), $"protection of {vm.Name}: Proxmox VE still protects it from deletion");
+            report.LeftOut(config.AtOf("protection"), $"protection of {vm.Name}: Proxmox VE still prevents its deletion");
         if (config["cipassword"] is not null)
             report.LeftOut(config.AtOf("cipassword"),
                 $"the cloud-init password of {vm.Name}: it stays in Proxmox VE, and nothing here needs it");

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace ActorHa.Ports.Api;
 
 /// <summary>The predicted outcome of each host's failure.</summary>
-/// <param name="Observing">The cluster is in observe mode: nothing would be done. The forecast is that of a protected cluster.</param>
+/// <param name="Observing">The cluster is in observe mode: nothing would be done. The forecast is for the time after it.</param>
 /// <param name="PastFailovers">
 /// The number of failovers on which the estimates are based. With none, timers and recent starts are used.
 /// </param>
@@ -39,8 +39,8 @@ public sealed record HostForecastDto(string Host, string? Obstacle, string? Cave
     public string Summary => Unprotected.Count switch
     {
         0 => OfManaged,
-        1 => $"{OfManaged}; the unprotected guest {Unprotected[0]} would stay down",
-        var count => $"{OfManaged}; {count} unprotected guests would stay down: {UnprotectedGuests.List(Unprotected)}",
+        1 => $"{OfManaged}; the unmanaged guest {Unprotected[0]} would stay down",
+        var count => $"{OfManaged}; {count} unmanaged guests would stay down: {UnprotectedGuests.List(Unprotected)}",
     };
 
     private string OfManaged

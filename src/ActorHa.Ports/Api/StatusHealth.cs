@@ -26,8 +26,9 @@ public static class StatusHealth
     private static string? WhyUnhealthy(MemberDto host)
     {
         // A host that had no VM is not fenced, and stays admitted. "unknown" is a gap of a moment.
-        if (host.Verdict is not ("alive" or "unknown")) return $"{host.Name} is {host.Verdict}";
+        if (host.Verdict is not ("alive" or "unknown")) return MemberStatusText.SentenceOf(host.Name, host.Verdict);
         if (!host.Admitted) return $"{host.Name} may not run VMs yet";
-        return host.Protection is { Ready: true } ? null : $"{host.Name} cannot be fenced: {host.Protection?.Detail}";
+        if (host.Protection is { Ready: true }) return null;
+        return $"{host.Name} {MemberStatusText.FencingOf(host.Protection)}: {host.Protection?.Detail}";
     }
 }

@@ -7,19 +7,19 @@ namespace ActorHa.Ports.Api;
 /// <param name="Running">Whether the guest has a process.</param>
 public sealed record UnmanagedGuestDto(string Driver, string Id, string Name, bool Running)
 {
-    /// <summary>The guest is meant to be unprotected.</summary>
+    /// <summary>The guest is meant to stay unmanaged.</summary>
     public bool Ignored { get; init; }
 }
 
 /// <summary>Names the guests that are neither managed nor ignored, the same way everywhere.</summary>
 public static class UnprotectedGuests
 {
-    /// <summary>The advice that is shown with unprotected guests.</summary>
+    /// <summary>The advice that is shown with unmanaged guests.</summary>
     public const string Advice = "actorha vm add NAME protects one, actorha vm ignore NAME accepts it";
 
     private const int MaxNamed = 10;
 
-    /// <summary>Lists the unprotected guests of all hosts, as in "web (105) on pve1".</summary>
+    /// <summary>Lists these guests for all hosts, as in "web (105) on pve1".</summary>
     public static IReadOnlyList<string> Of(IEnumerable<MemberDto> members) =>
     [
         .. from member in members

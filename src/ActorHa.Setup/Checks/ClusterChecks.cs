@@ -99,7 +99,7 @@ public static class ClusterChecks
                 yield return new(
                     "fencing", host.Name, true, "it has no fence device", $"set cluster.hosts.{host.Name}.fencing (docs/fencing.md)");
             else if (trouble is not null) yield return new(
-                "fencing", host.Name, true, $"it cannot be fenced: {trouble}", "actorha protection");
+                "fencing", host.Name, true, $"it {MemberStatusText.FencingOf(host.Protection)}: {trouble}", "actorha protection");
             else if (!c.Status.Observing && host.Protection is { Drill: null, Switched: null })
                 yield return new(
                     "drill",

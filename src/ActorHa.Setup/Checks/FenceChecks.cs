@@ -45,9 +45,9 @@ public static class FenceChecks
         var root = machine.Host.At("/");
         if (SleepCheck.Unmasked(root) is [_, ..] targets)
             yield return machine.Serious(
-                SleepName, "it can be suspended, so it is not protected", $"systemctl mask {string.Join(' ', targets)}");
+                SleepName, "it can be suspended, so it cannot be fenced", $"systemctl mask {string.Join(' ', targets)}");
         if (SleepCheck.CanHibernate(root))
-            yield return machine.Serious(SleepName, "its kernel can hibernate, so it is not protected", HowToStopHibernation(machine));
+            yield return machine.Serious(SleepName, "its kernel can hibernate, so it cannot be fenced", HowToStopHibernation(machine));
     }
 
     /// <summary>Proxmox VE on ZFS with UEFI boots with systemd-boot, which has a file of its own.</summary>

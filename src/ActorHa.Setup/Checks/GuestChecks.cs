@@ -10,5 +10,5 @@ internal static class GuestChecks
         let guests = UnprotectedGuests.Of([host])
         where guests.Count > 0
         select new FindingDto(
-            "guests", host.Name, IsSerious: false, $"unprotected guests: {UnprotectedGuests.List(guests)}", UnprotectedGuests.Advice);
+            "guests", host.Name, IsSerious: false, $"unmanaged guests: {UnprotectedGuests.List(guests)}", UnprotectedGuests.Advice);
 }

@@ -22,7 +22,7 @@ internal static class StorageChecks
             if (users.Count > 0 && options.Contains("vers=3") && !options.Contains("nolock") && !options.Contains("local_lock=all"))
                 yield return machine.Serious(
                     "storage-locks",
-                    $"{place} is NFSv3 with locks: they may keep {users[0].Key} from failing over, and may also protect nothing",
+                    $"{place} is NFSv3 with locks: they may keep {users[0].Key} from failing over, and may not stop a second writer",
                     $"mount {place} with nolock, or with vers=4");
         }
     }

@@ -20,7 +20,7 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
     private readonly JournalStory _story = new();
     private readonly ConcurrentQueue<Notice> _sent = new();
     private readonly FakeTimeProvider _time = new();
-    private AlarmDto[] _alarms = [AlarmKind.NotProtected.Raise("applejack is not protected", "applejack")];
+    private AlarmDto[] _alarms = [AlarmKind.NotProtected.Raise("applejack cannot be fenced", "applejack")];
     private bool _isDown;
 
     public void Dispose() => _folder.Dispose();
@@ -31,7 +31,7 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
         await using var bench = new SiteBench(output);
         var members = await StartAsync(bench);
         await TurnTogetherAsync(bench, members, turns: 20);
-        Assert.Equal("applejack is not protected", Assert.Single(_sent).Text);
+        Assert.Equal("applejack cannot be fenced", Assert.Single(_sent).Text);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
         TurnAlone(member, turns: 6);
         Assert.Empty(_sent);
         TurnAlone(member, turns: 6);
-        Assert.Equal("applejack is not protected", Assert.Single(_sent).Text);
+        Assert.Equal("applejack cannot be fenced", Assert.Single(_sent).Text);
     }
 
     [Theory]

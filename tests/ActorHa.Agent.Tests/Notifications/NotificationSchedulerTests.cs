@@ -7,7 +7,7 @@ public sealed class NotificationSchedulerTests
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
     private static readonly NotificationItem Unprotected = new(
-        "alarm/not-protected/applejack", "not-protected", "applejack is not protected", Lasts: true);
+        "alarm/not-protected/applejack", "not-protected", "applejack cannot be fenced", Lasts: true);
     private static readonly NotificationItem Recovered = new("recovery/1/17", "recovery", "mail runs on rainbowdash", Lasts: false);
     private readonly NotificationScheduler _gateway = new("pony", "witness");
     private readonly List<Notice> _sent = [];
@@ -17,7 +17,7 @@ public sealed class NotificationSchedulerTests
     public void An_alarm_of_two_members_is_notified_once_and_resolved_when_neither_reports_it()
     {
         Assert.Empty(Step(5, ("applejack", [Unprotected]), ("witness", [Unprotected])));
-        Assert.Equal(["Alarm applejack is not protected"], Step(10, ("applejack", [Unprotected]), ("witness", [Unprotected])));
+        Assert.Equal(["Alarm applejack cannot be fenced"], Step(10, ("applejack", [Unprotected]), ("witness", [Unprotected])));
         Assert.Empty(Step(60, ("applejack", []), ("witness", [Unprotected])));
         Assert.StartsWith("End Resolved: ", Assert.Single(Step(60, ("applejack", []), ("witness", []))), StringComparison.Ordinal);
         Assert.Empty(Step(60, ("applejack", []), ("witness", [])));
@@ -29,7 +29,7 @@ public sealed class NotificationSchedulerTests
         var alarm = Unprotected with { Subject = "applejack" };
         Step(15, ("witness", [alarm]));
         Step(60, ("witness", []));
-        Assert.Equal("[pony] ALARM: applejack is not protected", NotificationText.Title(_sent[0]));
+        Assert.Equal("[pony] ALARM: applejack cannot be fenced", NotificationText.Title(_sent[0]));
         Assert.Equal("To see what to do, run: actorha alarm not-protected", NotificationText.Body(_sent[0])[^1]);
         Assert.Equal("[pony] resolved: not-protected (applejack) has ended", NotificationText.Title(_sent[1]));
         Assert.StartsWith("Resolved: not-protected (applejack) has ended.", NotificationText.Body(_sent[1])[0], StringComparison.Ordinal);

@@ -20,12 +20,12 @@ public sealed class ProtectionTests
         var (code, text, _) = await Run.Plain(agent, "protection");
         Assert.Equal(ExitCodes.NeedsAttention, code);
         Assert.Equal("""
-            applejack: protected
+            applejack can be fenced
               because       its own MAC is in slot 1
               checked       12s ago, last passed 12s ago, the device answers in 3 ms
               powered off   2d ago, proven
               drill         good, 2025-12-31 12:00Z
-            rainbowdash: NOT PROTECTED
+            rainbowdash CANNOT BE FENCED
               because       ims does not answer
               checked       4s ago, last passed 10m ago
               powered off   never, as far as this member knows: run a drill to test the fence device

@@ -24,9 +24,9 @@ public sealed class ArmingTests
     [Fact]
     public void A_check_that_finds_a_problem_arms_nothing_and_is_an_alarm()
     {
-        Looks(Disarmed(), ready: false).Decides().ThenNothing("applejack is not protected: as the device says", alarm: true);
-        Looks(Disarmed(), ready: false, wrong: true).Decides().ThenRecordsNo<FencingDisarmed>().ThenNothing("applejack is not protected: as the device says");
-        Disarmed().Decides().ThenNothing("applejack is not protected: its slot or plug has not been verified yet", alarm: true);
+        Looks(Disarmed(), ready: false).Decides().ThenNothing("applejack cannot be fenced: as the device says", alarm: true);
+        Looks(Disarmed(), ready: false, wrong: true).Decides().ThenRecordsNo<FencingDisarmed>().ThenNothing("applejack cannot be fenced: as the device says");
+        Disarmed().Decides().ThenNothing("applejack cannot be fenced: its slot or plug has not been verified yet", alarm: true);
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class ArmingTests
     public void A_working_device_does_not_make_up_for_a_host_that_could_suspend()
     {
         var c = TheSite().And(Joins(A, 2, canSleep: "suspend is not masked"), Admits(A, 2)).Later(1);
-        Looks(c, ready: true).Decides().ThenSays("applejack is not protected: it could resume from sleep with its VMs running: suspend is not masked", alarm: true);
+        Looks(c, ready: true).Decides().ThenSays("applejack cannot be fenced: it could resume from sleep with its VMs running: suspend is not masked", alarm: true);
     }
 
     [Fact]

@@ -77,7 +77,7 @@ public sealed class DrillTests
         Site().Commands(new DrillHost(A, Op)).ThenNothing("applejack owns lists, mail, monitor, tickets: a drill is for a host without VMs");
         Site().And(new VmStrayFound(Mail, B, I(1), RunOf(B), 7)).Commands(new DrillHost(B, Op)).ThenNothing("rainbowdash owns mail");
         Site().Sees(B, Verdict.Silent).Commands(new DrillHost(B, Op)).ThenNothing("rainbowdash is not alive and admitted");
-        Site().And(new FencingDisarmed(B, "wrong slot")).Commands(new DrillHost(B, Op)).ThenNothing("rainbowdash is not protected");
+        Site().And(new FencingDisarmed(B, "wrong slot")).Commands(new DrillHost(B, Op)).ThenNothing("rainbowdash cannot be fenced");
         Site().And(new MaintenanceBegan(Op, null)).Commands(new DrillHost(B, Op)).ThenNothing("maintenance");
         Site().And(Joins(A, 2)).Commands(new DrillHost(B, Op)).ThenNothing("may not be fenced");
         Site().And(new DrillBegan(B, E(4), W, Op)).Commands(new DrillHost(B, Op)).ThenNothing("rainbowdash is already in a drill");

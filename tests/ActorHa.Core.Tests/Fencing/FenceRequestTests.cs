@@ -112,7 +112,7 @@ public sealed class FenceRequestTests
         var unarmed = TheSite().And(new FencingDisarmed(A, "another's slot")).Sees(A, Verdict.PoweredOff);
         unarmed.Decides().ThenRecords<FenceRequested>().ThenRecordsNo<FenceSwitching>();
         TheSite().And(new FencingDisarmed(A, "another's slot")).And(new FenceRequested(E(50), A, I(1), B, null)).Sees(A, Verdict.PoweredOff)
-            .Decides().ThenNothing("applejack is not protected");
+            .Decides().ThenNothing("applejack cannot be fenced");
         var sleeper = TheSite().And(Joins(A, 2, canSleep: "suspend is not masked"), Admits(A, 2)).Runs(Mail, A, 6, 2).Runs(Lists, A, 7, 2).Runs(Tickets, A, 8, 2).Runs(MonitorVm, A, 9, 2).Sees(A, Verdict.PoweredOff);
         sleeper.Decides().ThenRecordsNo<FenceSwitching>();
     }

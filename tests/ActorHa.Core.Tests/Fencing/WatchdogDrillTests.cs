@@ -14,7 +14,7 @@ public sealed class WatchdogDrillTests
     [Fact]
     public void A_host_that_is_reset_in_time_and_boots_is_protected_by_its_watchdog_alone()
     {
-        Site().Decides().ThenNothing("rainbowdash is not protected: its watchdog counts only after a drill", alarm: true);
+        Site().Decides().ThenNothing("rainbowdash cannot be fenced reliably: its watchdog counts only after a drill", alarm: true);
         var c = SilentAfter(9.9);
         c.Decides().ThenRecords<WatchdogDrillTimed>(timed => timed.SilentAfter == Sec(9.9));
         c.Settle();
@@ -24,7 +24,7 @@ public sealed class WatchdogDrillTests
         c.And(Admits(B, 2)).Decides().ThenBecause("good: reset after 9.9 s of at most 11.1 s, so a failover by its watchdog takes 38 s");
         c.Settle();
         Assert.Null(WatchdogProtection.WhyNot(c.State, B));
-        c.Sees(B, Verdict.Alive).Decides().ThenSaysNo("rainbowdash is not protected");
+        c.Sees(B, Verdict.Alive).Decides().ThenSaysNo("rainbowdash cannot be fenced");
     }
 
     [Fact]

@@ -61,7 +61,7 @@ public sealed class WatchdogRuleTests
         Assert.DoesNotContain(free.Settle(), e => e is VmAssigned or VmStarting);
         free.Decides().ThenNothing("rainbowdash takes and starts no VM yet: the watchdog of rainbowdash is not armed");
         free.Sees(v => v with { Watchdog = new(WatchdogCondition.Failed, default, "there is no /dev/watchdog0") })
-            .Decides().ThenNothing("rainbowdash is not protected by its watchdog: there is no /dev/watchdog0; it takes and starts no VM");
+            .Decides().ThenNothing("rainbowdash cannot be fenced by its watchdog: there is no /dev/watchdog0; it takes and starts no VM");
         free.Sees(v => v with { Watchdog = Live }).AndMine(Arms(B)).Decides().ThenRecords<VmAssigned>().ThenRecords<VmStarting>();
         free.Sees(v => v with { Watchdog = WatchdogReport.Closed }).Decides().ThenNothing("the watchdog of rainbowdash is not fed");
     }
@@ -81,7 +81,7 @@ public sealed class WatchdogRuleTests
         WithDogs().And(Arms(B)).Sees(v => v with { Watchdog = Live }).Decides().ThenBecause("no VM is on rainbowdash").ThenRecords<WatchdogDisarmed>();
         var busy = WithDogs().And(Arms(A)).As(A).Sees(v => v with { Watchdog = Live });
         busy.Decides().ThenQuiet();
-        busy.Sees(v => v with { Watchdog = new(WatchdogCondition.Failed, default, "takes no feeding") }).Decides().ThenBecause("no longer protects it: takes no feeding").ThenRecords<WatchdogDisarmed>();
+        busy.Sees(v => v with { Watchdog = new(WatchdogCondition.Failed, default, "takes no feeding") }).Decides().ThenBecause("cannot fence it now: takes no feeding").ThenRecords<WatchdogDisarmed>();
         busy.Sees(v => v with { Watchdog = Live, Stopping = true }).Decides().ThenBecause("the agent of applejack stops: its watchdog is disarmed");
     }
 
@@ -127,7 +127,7 @@ public sealed class WatchdogRuleTests
     [Fact]
     public void A_boot_that_never_promised_is_never_proven_off_by_time()
     {
-        ThatSeesAgain(Silent(promised: false).Later(1000)).Decides().ThenRecordsNo<HostFenced>().ThenNothing("applejack is not protected by its watchdog: it was not armed in i1");
+        ThatSeesAgain(Silent(promised: false).Later(1000)).Decides().ThenRecordsNo<HostFenced>().ThenNothing("applejack cannot be fenced by its watchdog: it was not armed in i1");
         Assert.Contains("that was not armed", Breach(Silent(promised: false).State, new HostFenced(E(5), A, I(1), new("watchdog", []))), StringComparison.Ordinal);
     }
 
@@ -205,7 +205,7 @@ public sealed class WatchdogRuleTests
     {
         WithDogs().Sees(v => v with { Watchdog = Live }).Decides().ThenRecordsNo<WatchdogArmed>();
         WithDogs().As(A).Sees(v => v with { Watchdog = Live, Stopping = true }).Decides().ThenRecordsNo<WatchdogArmed>();
-        WithDogs().As(A).Sees(v => v with { Watchdog = new(WatchdogCondition.Failed, default, "there is none") }).Decides().ThenNothing("applejack is not protected by its watchdog", alarm: true);
+        WithDogs().As(A).Sees(v => v with { Watchdog = new(WatchdogCondition.Failed, default, "there is none") }).Decides().ThenNothing("applejack cannot be fenced by its watchdog", alarm: true);
     }
 
     [Fact]

@@ -120,7 +120,7 @@ public sealed class Demonstration(LabPaths paths, string driver, TextWriter outp
     {
         if (s is null) { output.WriteLine("  (no answer)"); return; }
         foreach (var m in s.Members.Where(m => m.Role == "host"))
-            output.WriteLine($"  {m.Name,-12} {m.Verdict,-12} {(m.Protection?.Ready == true ? "protected" : "NOT PROTECTED"),-14} {m.MemoryUsedMb} of {m.MemoryTotalMb} MiB");
+            output.WriteLine($"  {m.Name,-12} {m.Verdict,-12} {(m.Protection?.Ready == true ? "can be fenced" : "CANNOT BE FENCED"),-16} {m.MemoryUsedMb} of {m.MemoryTotalMb} MiB");
         foreach (var v in s.Vms.OrderByDescending(v => v.Priority))
             output.WriteLine($"  {v.Name,-12} {v.State.ToString().ToLowerInvariant(),-12} {v.Host ?? "-",-14} {v.Reason}");
     }

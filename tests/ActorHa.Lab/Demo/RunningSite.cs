@@ -73,7 +73,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
     public async Task AwaitReadyAsync(Action<string> progress, TimeSpan patience)
     {
         await AwaitAsync("all to be protected and running", async () => await IsReadyAsync(), patience);
-        progress("all hosts are protected, all VMs are active");
+        progress("all hosts can be fenced, all VMs are running");
     }
 
     /// <summary>All hosts are admitted and protected on every member's word; every VM is active and its guest speaks.</summary>
@@ -89,7 +89,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
             var hosts = s.Members.Where(m => m.Role == "host").ToList();
             if (hosts.Count != (Third == SiteDescription.ThirdHost ? 3 : 2)) return $"{member} knows {hosts.Count} host(s)";
             if (hosts.Find(h => !h.Admitted || h.Verdict != "alive" || h.Protection?.Ready != true) is { } host)
-                return $"{member} says of {host.Name}: {(host.Admitted ? "admitted" : "not admitted")}, {host.Verdict}, {(host.Protection?.Ready == true ? "protected" : $"not protected ({host.Protection?.Detail})")}";
+                return $"{member} says of {host.Name}: {(host.Admitted ? "admitted" : "not admitted")}, {host.Verdict}, {(host.Protection?.Ready == true ? "can be fenced" : $"cannot be fenced ({host.Protection?.Detail})")}";
             if (s.Vms.Count == 0) return $"{member} knows no VM";
             var expected = s.Vms.Where(v => v.Wanted || SiteFiles.Vms.Contains(v.Name));
             if (expected.FirstOrDefault(v => v.State != VmState.Active || v.Guest?.Answers == false) is { } vm)

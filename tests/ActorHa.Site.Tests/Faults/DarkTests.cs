@@ -52,7 +52,7 @@ public sealed class DarkTests(ShippedSite site, ITestOutputHelper output) : Site
             await UntilAsync("all to run", async () => (await Running.StatusAsync("witness"))!.Vms.All(v => v.State == VmState.Active));
             AlarmDto? alarm = null;
             await UntilAsync("the alarm", async () =>
-                (alarm = (await Running.StatusAsync("witness"))?.Alarms.FirstOrDefault(a => a.Because.Contains("applejack is not protected", StringComparison.Ordinal))) is not null);
+                (alarm = (await Running.StatusAsync("witness"))?.Alarms.FirstOrDefault(a => a.Because.Contains("applejack cannot be fenced", StringComparison.Ordinal))) is not null);
             Say($"alarm {alarm!.Name}: {alarm.Because}");
             Assert.Contains("could resume from sleep with its VMs running", alarm.Because, StringComparison.Ordinal);
             Assert.Contains("hibernate", alarm.Because, StringComparison.Ordinal);

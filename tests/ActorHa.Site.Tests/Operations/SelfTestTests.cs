@@ -33,7 +33,7 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
         await AssertCleanAsync(before);
 
         await Lab.ChassisAsync("ignores-set", "on");
-        Assert.Contains("has ignored the power-off", await Terminal.RefusedAsync("witness", $"{OnShare} --host rainbowdash"));
+        Assert.Contains("did not carry out the power-off", await Terminal.RefusedAsync("witness", $"{OnShare} --host rainbowdash"));
         await Lab.ChassisAsync("ignores-set", "off");
         await Site.AwaitAsync("a clean-up", async () => (await Terminal.TryAsync("witness", $"{OnShare} --clean-up")).Code == 0, Generous);
         await AssertCleanAsync(before);

@@ -43,7 +43,7 @@ public sealed class LastHostTests(ITestOutputHelper output) : InstalledSiteTests
         await ReturnAsync(Lost);
         await MakeWholeAsync();
         Assert.Equal(guests, await GuestProcessesAsync(Last));
-        Assert.Contains("turns protection on", await Terminal.RunAsync(Last, "history --kind ProtectionBegan"));
+        Assert.Contains("ends observe mode", await Terminal.RunAsync(Last, "history --kind ProtectionBegan"));
 
         await PowerOffAsync(Last);
         await StatusAsync("applejack", "a failover", status => status.Vms.All(vm => vm is { State: VmState.Active, Host: "applejack" }));

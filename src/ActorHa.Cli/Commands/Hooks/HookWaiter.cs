@@ -24,7 +24,7 @@ internal static class HookWaiter
         }
         var hosts = Terminal.Plain(string.Join(", ", waiting));
         await call.Terminal.Error.WriteLineAsync(
-            $"actorha: protection is on, but the hook is not known to be active on {hosts}: see actorha hook status");
+            $"actorha: observe mode has ended, but the hook is not known to be active on {hosts}: see actorha hook status");
         return ExitCodes.NeedsAttention;
     }
 

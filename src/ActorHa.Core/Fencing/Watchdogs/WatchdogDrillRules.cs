@@ -134,7 +134,7 @@ internal static class WatchdogDrillRules
             return no.Say(host.Value, $"{host} is in a watchdog drill: joined, not admitted yet");
         var ended = new WatchdogDrillEnded(host, WatchdogDrillOutcome.Passed);
         var worth = WatchdogProtection.WhyNotProven(s.Evolve([ended], s.Index + 1), host) is { } why
-            ? $"but it does not count as protection: {why}"
+            ? $"but its watchdog cannot fence it reliably: {why}"
             : $"so a failover by its watchdog takes {WatchdogProtection.FailoverTime(s, host).TotalSeconds:0} s";
         var times = $"reset after {after.TotalSeconds:0.0} s of at most {Limit(timer).TotalSeconds:0.0} s";
         return Decision.Record("watchdog-drill-ended", $"watchdog drill of {host}: good: {times}, {worth}", ended);

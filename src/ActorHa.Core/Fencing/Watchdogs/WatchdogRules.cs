@@ -17,7 +17,7 @@ internal static class WatchdogRules
             Decision TakeBack(string rule, string because, string reason) =>
                 Decision.Record(rule, because, new WatchdogDisarmed(v.Self, me.Joined, reason));
             if (failed)
-                return TakeBack("watchdog-lost", $"the watchdog of {v.Self} no longer protects it: {v.Watchdog.Detail}", v.Watchdog.Detail);
+                return TakeBack("watchdog-lost", $"the watchdog of {v.Self} cannot fence it now: {v.Watchdog.Detail}", v.Watchdog.Detail);
             if (v.Stopping) return TakeBack("watchdog-disarm", $"the agent of {v.Self} stops: its watchdog is disarmed", "the agent stops");
             if (config is null) return TakeBack("watchdog-disarm", $"{v.Self} has no watchdog any more: it is disarmed", "not configured");
             if (!Needed(s, v))
@@ -38,7 +38,7 @@ internal static class WatchdogRules
             return no.Alarm(
                 AlarmKind.Watchdog,
                 v.Self.Value,
-                $"{v.Self} is not protected by its watchdog: {v.Watchdog.Detail}; it takes and starts no VM");
+                $"{v.Self} cannot be fenced by its watchdog: {v.Watchdog.Detail}; it takes and starts no VM");
         if (v.Stopping || !Needed(s, v)) return null;
         return v.Watchdog.Condition == WatchdogCondition.Live
             ? Decision.Record("watchdog-arm", $"the watchdog of {v.Self} is armed: {v.Watchdog.Detail}",
@@ -148,7 +148,7 @@ internal static class WatchdogRules
             var forWhom = NeedsTwo(s, host)
                 ? $"; without that second proof its VMs wait for an operator (actorha fence confirm {host})"
                 : "";
-            return Alarm(AlarmKind.Watchdog, $"{host} is not protected by its watchdog: it was not armed in {r.Incarnation}{forWhom}");
+            return Alarm(AlarmKind.Watchdog, $"{host} cannot be fenced by its watchdog: it was not armed in {r.Incarnation}{forWhom}");
         }
         if (WatchdogProtection.WhyNoProof(s, host) is { } why)
             return Alarm(

@@ -44,7 +44,7 @@ public sealed record BlockedAction(string Subject, string Reason, string Command
         else if (host is { Off: true, Verdict: not "alive" })
             yield return new(host.Name, "is off and takes no VMs", $"actorha power on {host.Name}");
         if (host.Protection is { Ready: false } fencing)
-            yield return new(host.Name, $"cannot be fenced: {fencing.Detail}", "actorha protection");
+            yield return new(host.Name, $"{MemberStatusText.FencingOf(fencing)}: {fencing.Detail}", "actorha protection");
         if (host.Standby is { } who) yield return new(host.Name, $"was put in standby by {who}", $"actorha standby off {host.Name}");
     }
 

@@ -39,8 +39,8 @@ internal sealed record OverviewHeadline(string Word, string Sentence, StatusTone
         if (down > 0) return new("No", $"{PageText.Count(down, "VM")} {(down == 1 ? "is" : "are")} down already.", StatusTone.Bad);
         if (forecast.Hosts.FirstOrDefault(host => host.Caveat is not null) is { } doubtful)
             return new("Mostly", $"Not every failure of {doubtful.Host} is covered equally well: see below.", StatusTone.Warn);
-        if (UnprotectedGuests.Of(status.Members) is [_, ..] unprotected)
-            return new("Not everything", $"Not protected: {UnprotectedGuests.List(unprotected)}.", StatusTone.Warn);
+        if (UnprotectedGuests.Of(status.Members) is [_, ..] unmanaged)
+            return new("Not everything", $"Unmanaged guests would stay down: {UnprotectedGuests.List(unmanaged)}.", StatusTone.Warn);
         var vms = forecast.Hosts.SelectMany(host => host.Vms).ToList();
         if (vms.Max(vm => vm.Seconds) is not { } seconds) return new("Yes", "No running VM is meant to fail over.", StatusTone.Good);
         var which = vms.Exists(vm => vm.Intended) || status.Members.Any(member => member.Unmanaged is [_, ..])

@@ -57,17 +57,17 @@ internal static class PageText
         _ => StatusTone.Warn,
     });
 
-    public static StatusLabel LabelOf(MemberDto member) => member switch
+    public static StatusLabel LabelOf(MemberDto member)
     {
-        { Off: true, Verdict: not "alive" } or { Verdict: "powered-off" } => new("off", StatusTone.Bad),
-        { Closed: true } => new("being fenced", StatusTone.Bad),
-        { Verdict: "agent-silent" } => new("agent down", StatusTone.Bad),
-        { Verdict: "unknown" } => new("not heard", StatusTone.Warn),
-        { Verdict: "degraded" } => new("degraded", StatusTone.Warn),
-        { Verdict: not "alive" } => new(member.Verdict, StatusTone.Bad),
-        { Role: "host", Admitted: false } => new("not admitted", StatusTone.Warn),
-        { Leaving: true } => new("shutting down", StatusTone.Warn),
-        { Standby: not null } => new("standby", StatusTone.Warn),
-        _ => new("online", StatusTone.Good),
-    };
+        var state = MemberStatusText.StateOf(member.Verdict);
+        var obstacle = MemberStatusText.WhyNoVms(member);
+        return member switch
+        {
+            { Verdict: "powered-off" } => new(state, StatusTone.Bad),
+            { Off: true, Verdict: not "alive" } or { Closed: true } => new(obstacle ?? state, StatusTone.Bad),
+            { Verdict: "unknown" or "degraded" } => new(state, StatusTone.Warn),
+            { Verdict: not "alive" } => new(state, StatusTone.Bad),
+            _ => obstacle is null ? new(state, StatusTone.Good) : new(obstacle, StatusTone.Warn),
+        };
+    }
 }

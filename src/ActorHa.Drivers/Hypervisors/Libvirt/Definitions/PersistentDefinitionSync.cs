@@ -169,7 +169,7 @@ internal sealed class PersistentDefinitionSync(LibvirtOptions options, MemberNam
     }
 
     private string IgnoredEditMessage(string definedAs, string how) =>
-        $"it was defined or edited in libvirt on {host} (virsh edit, virsh define) {how}, so ActorHa's own starts ignore that: "
+        $"it was defined or edited in libvirt on {host} (virsh edit, virsh define) {how}, so ActorHa's own starts do not use that: "
         + $"change the cluster's configuration instead, then type \"virsh undefine --keep-nvram {definedAs}\" there";
 
     /// <summary>The journal carries the records of a running domain to the next host, but not those made while it was stopped.</summary>
