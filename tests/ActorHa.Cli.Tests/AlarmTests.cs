@@ -19,6 +19,8 @@ public sealed partial class AlarmTests
         Assert.StartsWith("""
             disk-full
 
+            Guests keep running, and still fail over while there is room.
+
               <mount> of <member> (<what is kept there>) has <n> of <m> MiB left: <what
                 makes room>
 
