@@ -6,7 +6,7 @@ namespace ActorHa.Agent;
 /// <summary>Turns a kind of alarm into what the API shows.</summary>
 public static class AlarmKindExtensions
 {
-    /// <summary>An alarm of this kind. Give a subject wherever more than figures may change in the sentence.</summary>
-    public static AlarmDto Raise(this AlarmKind kind, string because, string? subject = null) =>
+    /// <summary>An alarm of this kind. The subject tells it from other alarms of the kind, whatever the text says.</summary>
+    public static AlarmDto Raise(this AlarmKind kind, string because, string subject) =>
         new(kind.Name(), because) { Subject = subject };
 }

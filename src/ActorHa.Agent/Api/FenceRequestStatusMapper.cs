@@ -25,8 +25,7 @@ internal static class FenceRequestStatusMapper
         return readModel.Newest(e => e switch
         {
             FenceLevelFailed f when f.Request == request.Number => f.Reason,
-            FenceEnded f when f.Request == request.Number
-                && f.Reason.StartsWith("the device refused", StringComparison.Ordinal) => f.Reason,
+            FenceEnded { IsRefused: true } f when f.Request == request.Number => f.Reason,
             _ => null,
         });
     }

@@ -11,9 +11,12 @@ public static class HeartbeatAlarms
     /// <summary>One alarm for each peer that signs its heartbeats with another key, and would otherwise just seem to be down.</summary>
     public static IEnumerable<AlarmDto> OfKeys(MemberName self, IEnumerable<MemberName> others) =>
         others.Select(peer => AlarmKind.HeartbeatKey.Raise(
-        $"heartbeats of {peer} are signed with a different key from that of {self}: heartbeat.key-file must be the same on every member"));
+            $"heartbeats of {peer} are signed with a different key from that of {self}: "
+            + "heartbeat.key-file must be the same on every member",
+            $"{self} and {peer}"));
 
     /// <summary>An alarm if this machine has sent many heartbeats late.</summary>
-    public static IEnumerable<AlarmDto> OfLate(HeartbeatCounters beats) =>
-        beats.Late > MaxLate ? [AlarmKind.LateBeats.Raise($"{beats.Late} heartbeats were sent late: the CPUs are overloaded")] : [];
+    public static IEnumerable<AlarmDto> OfLate(HeartbeatCounters beats) => beats.Late > MaxLate
+        ? [AlarmKind.LateBeats.Raise($"{beats.Late} heartbeats were sent late: the CPUs are overloaded", "heartbeats")]
+        : [];
 }

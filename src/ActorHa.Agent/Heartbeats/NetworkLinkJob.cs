@@ -78,10 +78,10 @@ internal sealed class NetworkLinkJob(AgentContext agent, HeartbeatThread thread,
         agent.Commands.Tell(new LinksReported(view));
         _retryAt = now + Without;
         links.Open();
-        var faults = links.Faults.Select(fault => $"{agent.Who.Name} cannot use the link {fault.Link} ({fault.Why})");
-        Alarms = [.. faults.Concat(peers.Select(peer => Route(links, peer)).OfType<string>()).Select(Alarm)];
-
-        static AlarmDto Alarm(string text) => AlarmKind.LinkBroken.Raise(text);
+        var self = agent.Who.Name;
+        var faults = links.Faults.Select(fault =>
+            AlarmKind.LinkBroken.Raise($"{self} cannot use the link {fault.Link} ({fault.Why})", $"{fault.Link} on {self}"));
+        Alarms = [.. faults, .. peers.Select(peer => Route(links, peer)).OfType<AlarmDto>()];
     }
 
     private void ClearRoutes()
@@ -90,7 +90,7 @@ internal sealed class NetworkLinkJob(AgentContext agent, HeartbeatThread thread,
         _applied.Clear();
     }
 
-    private string? Route(HeartbeatLinks links, HeartbeatPeer peer)
+    private AlarmDto? Route(HeartbeatLinks links, HeartbeatPeer peer)
     {
         if (!_allowsRoutes) return null;
         if (!links.View.Routes.TryGetValue(peer.Name, out var link)) return null;
@@ -98,7 +98,8 @@ internal sealed class NetworkLinkJob(AgentContext agent, HeartbeatThread thread,
         var isKnown = _applied.TryGetValue(peer.Name, out var applied);
         // A detour is set again and again: the kernel drops a route when its card goes down.
         if (isKnown && applied is null && via is null) return null;
-        if (_routes.Set(peer.Address.Address, via) is { } why) return $"connections to {peer.Name} cannot use the link {link}: {why}";
+        if (_routes.Set(peer.Address.Address, via) is { } why)
+            return AlarmKind.LinkBroken.Raise($"connections to {peer.Name} cannot use the link {link}: {why}", $"{link} to {peer.Name}");
         if (via != applied) LinkLog.Routed(_log, peer.Name, link);
         _applied[peer.Name] = via;
         return null;

@@ -46,7 +46,8 @@ public sealed class SetupModule
         Every(LookAtOthers, "revocation", module.NoticeRevocationAsync);
         Every(LookAtOthers, "other CA", module.NoticeOtherAuthorityAsync);
         var revoked = $"the others have a new CA, so this machine was removed or replaced: run actorha member remove {agent.Who.Name} here";
-        agent.Alarms.Add(() => module._isRevoked ? [AlarmKind.Certificate.Raise(revoked)] : [], AlarmTargets.Status | AlarmTargets.Log);
+        var alarm = AlarmKind.Certificate.Raise(revoked, "revocation");
+        agent.Alarms.Add(() => module._isRevoked ? [alarm] : [], AlarmTargets.Status | AlarmTargets.Log);
 
         void Every(TimeSpan pause, string name, Func<CancellationToken, Task> look) =>
             agent.Jobs.Add(name, stop => PeriodicLoop.RunAsync(pause, module._time, () => look(stop), stop));

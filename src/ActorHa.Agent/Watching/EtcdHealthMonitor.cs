@@ -40,7 +40,7 @@ public sealed class EtcdHealthMonitor(IPeerProbe probe, IReadOnlyCollection<Memb
         .Where(s => s.Voter == view.Self || view.Peer(s.Voter).Verdict is Verdict.Alive or Verdict.Degraded or Verdict.Unheard)
         .Where(s => !view.HasJustReturned(s.Voter, TwoProbes))
         .Select(s => AlarmKind.EtcdSilent.Raise(
-            $"the etcd member of {s.Voter} has not responded to this member for {s.For.TotalSeconds:0} s"));
+            $"the etcd member of {s.Voter} has not responded to this member for {s.For.TotalSeconds:0} s", $"{s.Voter}"));
 
     /// <summary>Probes periodically until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) =>

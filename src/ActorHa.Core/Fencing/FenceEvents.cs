@@ -48,6 +48,10 @@ public sealed record FenceSwitching(Epoch Request, MemberName Host, MemberName E
 /// <summary>The executor sends nothing more. With <paramref name="AllAnswered"/>, none of its commands can take effect later.</summary>
 public sealed record FenceEnded(Epoch Request, MemberName Host, long Switch, bool AllAnswered, string Reason) : Event
 {
+    /// <summary>The device has refused a command. This is not recorded while a member has an older version.</summary>
+    [Since("0.5.0")]
+    public bool IsRefused { get; init; }
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.With(Host, h => h with
     {

@@ -103,11 +103,10 @@ internal static class FenceRules
 
             var hasUnrecordedStop = report.Outcome == FencerOutcome.StoodDown && h.OpenSwitches.Contains(report.Switch);
             if (!hasUnrecordedStop) continue;
-            if (isOfCurrentAttempt || report.AllAnswered)
-                return Decision.Record(
-                    "stand-down",
-                    $"{v.Self} stops sending power-off commands for {host}: {report.Detail}",
-                    new FenceEnded(request, host, report.Switch, report.AllAnswered, report.Detail));
+            if (!isOfCurrentAttempt && !report.AllAnswered) continue;
+            var ended = new FenceEnded(request, host, report.Switch, report.AllAnswered, report.Detail) { IsRefused = report.IsRefused };
+            if (!s.AllRead(ended)) ended = ended with { IsRefused = false };
+            return Decision.Record("stand-down", $"{v.Self} stops sending power-off commands for {host}: {report.Detail}", ended);
         }
         return null;
     }

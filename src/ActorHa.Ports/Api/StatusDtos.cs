@@ -115,7 +115,7 @@ public sealed record AlarmDto(string Name, string Because, DateTimeOffset? Since
 {
     /// <summary>
     /// The alarm's subject, such as a host or a VM. With the name it identifies the alarm while the text changes. Known inside the
-    /// agent only; null if only numbers change in the text.
+    /// agent only; null if the name is enough.
     /// </summary>
     [System.Text.Json.Serialization.JsonIgnore]
     public string? Subject { get; init; }

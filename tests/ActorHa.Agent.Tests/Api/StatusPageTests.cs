@@ -120,12 +120,12 @@ public sealed class StatusPageTests
 
     [Theory]
     [InlineData(Verdict.Alive, Ports.Api.VmState.Active, "")]
-    [InlineData(Verdict.AgentSilent, Ports.Api.VmState.Active, "not confirmed: applejack is agent-silent")]
+    [InlineData(Verdict.AgentSilent, Ports.Api.VmState.Active, "not confirmed: the agent of applejack is down")]
     [InlineData(Verdict.Silent, Ports.Api.VmState.Waiting, "applejack is silent: it fails over when applejack is proven off")]
     [InlineData(
         Verdict.PoweredOff,
         Ports.Api.VmState.Waiting,
-        "applejack is powered-off: it fails over when applejack is proven off")]
+        "applejack is reported off: it fails over when applejack is proven off")]
     public void A_vm_is_not_shown_as_running_when_its_host_is_gone(Verdict verdict, Ports.Api.VmState state, string reason)
     {
         var vm = new VmName("mail");
@@ -147,7 +147,7 @@ public sealed class StatusPageTests
         var site = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Joined = new Incarnation(1), Request = request });
         site = site.With(Host, h => h with { Armed = Arming.Fingerprint(site, Host) });
         var readModel = new ClusterReadModel();
-        Event ended = new FenceEnded(request.Number, Host, 3, true, reason);
+        Event ended = new FenceEnded(request.Number, Host, 3, true, reason) { IsRefused = true };
         var entry = new JournalEntry(1, 4, "4", Self, DateTimeOffset.UnixEpoch, "stand-down", "it ends", [], "", "", [ended]);
         readModel.Keep(entry, DateTimeOffset.UnixEpoch);
         Refusal stands = new("applejack", "applejack is still not proven off by its fence device", AlarmKind.NotProvenOff);

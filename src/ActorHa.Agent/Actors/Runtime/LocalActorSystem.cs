@@ -65,7 +65,7 @@ public sealed class LocalActorSystem : IAsyncDisposable
 
     /// <summary>One alarm for each actor whose mailbox has dropped messages.</summary>
     public IEnumerable<AlarmDto> Alarms => Mailboxes.Where(m => m.Dropped > 0)
-        .Select(m => AlarmKind.MailboxFull.Raise($"{m.Actor} lost {m.Dropped} messages: it is too slow"));
+        .Select(m => AlarmKind.MailboxFull.Raise($"{m.Actor} lost {m.Dropped} messages: it is too slow", m.Actor));
 
     /// <summary>
     /// The number of messages that are queued or being processed, plus the running effects. At 0, nothing happens until a message is sent

@@ -168,7 +168,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         // A command that the device refuses (its timestamp has expired) needs a new FenceSwitching entry with a new timestamp.
         if (outcome.Refused && IsPoweringOff)
         {
-            StandDown($"the device refused: {outcome.Detail}");
+            Finish(ReportOf(FencerOutcome.StoodDown, $"the device refused: {outcome.Detail}") with { IsRefused = true });
             return;
         }
 

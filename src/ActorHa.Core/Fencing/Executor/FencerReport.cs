@@ -17,6 +17,9 @@ public sealed record FencerReport(long Switch, int Level, FencerOutcome Outcome,
 
     /// <summary>While it is working with a slow device: by when the next step is due.</summary>
     public Instant? NextStepBy { get; init; }
+
+    /// <summary>The fencer has stood down because the device refused a command.</summary>
+    public bool IsRefused { get; init; }
 }
 
 /// <summary>The result of this member's check of a host's fencing.</summary>
