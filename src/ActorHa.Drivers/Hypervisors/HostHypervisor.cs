@@ -277,7 +277,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         return null;
     }
 
-    private VmOperationQueue QueueOf(VmName vm) => _queues.GetOrAdd(vm, _ => new VmOperationQueue(_kernel.Flush));
+    private VmOperationQueue QueueOf(VmName vm) => _queues.GetOrAdd(vm, _ => new VmOperationQueue(_kernel.Flush, _kernel.FlushHost));
 
     /// <summary>Watches a process that was found in the table, unless it is watched already or gone.</summary>
     private void Adopt(VmProcess process)

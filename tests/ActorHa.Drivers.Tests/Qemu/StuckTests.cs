@@ -256,6 +256,23 @@ public class StuckTests
     }
 
     [NeedsFact]
+    public async Task Open_files_that_cannot_be_listed_cost_one_flush_of_the_whole_host()
+    {
+        var flushes = 0;
+        var queue = new VmOperationQueue(_ => null, () => flushes++);
+        var process = Directory.CreateTempSubdirectory("actorha-process-");
+        await Task.WhenAny(queue.ListAsync(7, _ => ProcessTable.OpenFilesOf(process.FullName)));
+        process.Delete();
+
+        for (var stop = 0; stop < 2; stop++)
+        {
+            Assert.Empty(queue.Unlisted());
+            Assert.Null(await queue.FlushAsync());
+            Assert.Equal(1, flushes);
+        }
+    }
+
+    [NeedsFact]
     public void Open_files_are_listed_by_their_names()
     {
         var image = Path.GetTempFileName();

@@ -12,6 +12,9 @@ internal sealed record BlockingSystemCalls
     /// <summary>The files that a process holds open.</summary>
     internal Func<int, List<string>> OpenFiles { get; init; } = ProcessTable.OpenFiles;
 
+    /// <summary>Flushes all file systems and disks of this host.</summary>
+    internal Action FlushHost { get; init; } = LinuxNative.Sync;
+
     /// <summary>Flushes images; null, or what went wrong.</summary>
     internal Func<IEnumerable<string>, string?> Flush { get; init; } = PageCache.Flush;
 

@@ -221,19 +221,19 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
     /// Files and disks that the process holds open, among them images that its arguments do not name (backing files,
     /// snapshots). Names only: looking at a file itself would wait for its storage. What is no image is left out by the flush.
     /// </summary>
-    internal static List<string> OpenFiles(int pid)
-    {
-        var files = new List<string>();
-        try
-        {
-            foreach (var (fd, _) in NativeDirectory.List($"/proc/{pid}/fd") ?? [])
-                if (new FileInfo($"/proc/{pid}/fd/{fd}").LinkTarget is ['/', ..] target) files.Add(target);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The process has exited meanwhile. The images in its arguments are still flushed.
-        }
+    /// <exception cref="IOException">The process exists, and its files could not be listed (out of descriptors).</exception>
+    internal static List<string> OpenFiles(int pid) => OpenFilesOf($"/proc/{pid}");
 
+    /// <summary>The same, by the process's directory.</summary>
+    internal static List<string> OpenFilesOf(string process)
+    {
+        var descriptors = NativeDirectory.List($"{process}/fd");
+        if (descriptors is null && Directory.Exists(process)) throw new IOException($"{process}/fd cannot be listed");
+
+        // If the process has exited meanwhile, the images in its arguments are still flushed.
+        var files = new List<string>();
+        foreach (var (fd, _) in descriptors ?? [])
+            if (new FileInfo($"{process}/fd/{fd}").LinkTarget is ['/', ..] target) files.Add(target);
         return files;
     }
 }

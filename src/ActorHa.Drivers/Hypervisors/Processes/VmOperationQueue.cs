@@ -24,7 +24,14 @@ internal sealed class VmOperationQueue
     private int _kills;
     private Task<MigrationExit>[] _ends = [];
 
-    internal VmOperationQueue(Func<IEnumerable<string>, string?> flush) => _flush = new SingleFlightWorker<string?>(() => flush(Images));
+    /// <summary>A listing has failed since the last flush began, so <see cref="Images"/> may be incomplete.</summary>
+    private bool _hasUnknownImages;
+
+    internal VmOperationQueue(Func<IEnumerable<string>, string?> flush, Action flushHost) => _flush = new SingleFlightWorker<string?>(() =>
+    {
+        if (Interlocked.Exchange(ref _hasUnknownImages, false)) flushHost();
+        return flush(Images);
+    });
 
     /// <summary>Images of its last process here: they are flushed at a stop even when that process ended by itself.</summary>
     internal IReadOnlyCollection<string> Images { get; private set; } = [];
@@ -81,11 +88,18 @@ internal sealed class VmOperationQueue
         return listing;
     }
 
-    /// <summary>Processes whose files are still being listed, or could not be: what they wrote may be unflushed.</summary>
+    /// <summary>
+    /// Processes whose files are still being listed. Call it once they have exited. A listing that has failed cannot be repeated then, so
+    /// the next flush covers the whole host.
+    /// </summary>
     internal List<int> Unlisted()
     {
         foreach (var (pid, listing) in _listings)
-            if (listing.IsCompletedSuccessfully) _listings.Remove(pid);
+        {
+            if (!listing.IsCompleted) continue;
+            if (listing.Exception is not null) Volatile.Write(ref _hasUnknownImages, true);
+            _listings.Remove(pid);
+        }
         return [.. _listings.Keys];
     }
 
