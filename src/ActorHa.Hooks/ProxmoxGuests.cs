@@ -47,8 +47,9 @@ internal sealed class ProxmoxGuests(string cluster)
 
     private static string FileOf(string node, ProxmoxGuestKind kind, string id) => Path.Combine(node, kind.Folder, $"{id}.conf");
 
-    private static Dictionary<string, string> Read(string file) => ProxmoxVmLine.Read(HookFileAccess.Read(file) ?? "")
-        .Where(line => line is { Section: ProxmoxVmSection.Current, Key: not null })
-        .DistinctBy(line => line.Key)
-        .ToDictionary(line => line.Key!, line => line.Value);
+    private static Dictionary<string, string> Read(string file)
+    {
+        var settings = new ProxmoxVmSettings(ProxmoxVmLine.Read(HookFileAccess.Read(file) ?? ""));
+        return settings.Current.ToDictionary(setting => setting.Key, setting => setting.Value.Value);
+    }
 }

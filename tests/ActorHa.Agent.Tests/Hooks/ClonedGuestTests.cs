@@ -49,6 +49,14 @@ public sealed class ClonedGuestTests : IDisposable
         Assert.Equal(["set 110 --delete hookscript"], _calls);
     }
 
+    [NeedsFact]
+    public void Of_two_hookscripts_in_a_file_the_last_counts_as_in_Proxmox()
+    {
+        Write("qemu-server/101.conf", "hookscript: local:snippets/actorha-hook\nhookscript: local:snippets/own\n");
+        Manage("101");
+        Assert.Contains("set 101 --hookscript local:snippets/actorha-hook", _calls);
+    }
+
     private void KeepsTheScript(Action<string> create)
     {
         create("101");
