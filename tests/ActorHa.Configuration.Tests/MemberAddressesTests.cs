@@ -36,8 +36,12 @@ public sealed class MemberAddressesTests
     }
 
     [Fact]
-    public void An_etcd_address_that_needs_DNS_is_a_warning() =>
-        Assert.Equal("b.example.org", Assert.Single(OfOwn(Part("member", etcd: "b.example.org"))).Found);
+    public void An_etcd_address_that_needs_DNS_is_a_warning()
+    {
+        var warning = Assert.Single(OfOwn(Part("member", etcd: "b.example.org")));
+        Assert.Equal("b.example.org", warning.Found);
+        Assert.Contains("etcd member", warning.Why, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void A_site_on_one_machine_is_valid() =>

@@ -11,7 +11,8 @@ namespace ActorHa.Configuration;
 internal static class DnsDependencyCheck
 {
     private const string Expected = "an IP address, or a name in /etc/hosts";
-    private const string Why = "DNS may fail together with a host, and the fence device could then not be reached";
+    private const string WhyForDevice = "DNS may fail together with a host, and the fence device could then not be reached";
+    private const string WhyForEtcd = "DNS may fail together with a host, and this etcd member could then not be reached";
 
     /// <summary>Options by which fence agents are told where their device is.</summary>
     private static readonly string[] Addresses = ["ip", "ipaddr", "address", "hostname"];
@@ -25,7 +26,7 @@ internal static class DnsDependencyCheck
             var options = Inside(Inside(devices, name), "options");
             foreach (var key in Addresses)
                 if (options?.Fields.GetValueOrDefault(key)?.Value is HoconScalar { Text: var text } at && IsName(text))
-                    doubts.Warn(at.Origin, $"cluster.devices.{name}.options.{key}", text, Expected, Why);
+                    doubts.Warn(at.Origin, $"cluster.devices.{name}.options.{key}", text, Expected, WhyForDevice);
         }
     }
 
@@ -37,7 +38,7 @@ internal static class DnsDependencyCheck
             .Prepend(("etcd.endpoint", settings.Etcd.Endpoint));
         foreach (var (key, address) in journals)
             if (address is not null && IsName(address.IdnHost))
-                doubts.Warn(at, $"{part}.{key}", address.IdnHost, Expected, Why);
+                doubts.Warn(at, $"{part}.{key}", address.IdnHost, Expected, WhyForEtcd);
     }
 
     private static HoconObject? Inside(HoconObject? outer, string key) => outer?.Fields.GetValueOrDefault(key)?.Value as HoconObject;
