@@ -75,7 +75,8 @@ public sealed class CertificateMonitor
     /// <summary>The alarm's text for a certificate; null if it needs none.</summary>
     private string? Describe(string whose, CertificateTerm term, DateTimeOffset now)
     {
-        var remedy = whose == Authority ? "actorha alarm certificate says how to replace it" : "renew it with ops/make-certificates";
+        // The steps depend on how the cluster was set up: after actorha init, certificates should have renewed themselves.
+        const string remedy = "actorha alarm certificate says how to replace it";
         if (now > term.Until) return $"{whose} expired on {Day(term.Until)}: {remedy}";
         if (now < term.From)
             return $"{whose} is not valid before {Day(term.From)}, and the clock of {_self} says {Day(now)}: check timedatectl";

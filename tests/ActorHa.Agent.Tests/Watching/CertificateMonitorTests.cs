@@ -92,4 +92,11 @@ public sealed class CertificateMonitorTests : IDisposable
     public void A_member_without_certificates_raises_no_certificate_alarm() =>
         Assert.Empty(
             new CertificateMonitor(Self, null, () => new Dictionary<MemberName, CertificateTerm> { [Witness] = _shown }, _time).All);
+
+    [Fact]
+    public void The_alarm_about_a_members_certificate_refers_to_the_runbook()
+    {
+        _shown = new(_time.GetUtcNow().AddDays(-9), _time.GetUtcNow().AddMinutes(-1));
+        Assert.Contains("actorha alarm certificate", Watch().WhyNobodyAnswers, StringComparison.Ordinal);
+    }
 }
