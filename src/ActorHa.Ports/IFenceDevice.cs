@@ -82,10 +82,13 @@ public enum SwitchResult
 public sealed record ProtectionCheck(bool Ready, string Detail, TimeSpan RoundTrip, bool Wrong = false)
 {
     /// <summary>
-    /// The plug's power state, if the only evidence that the plug is the host's is that it reads on while the host sends heartbeats. Null
+    /// The plug's power state, if the caller is to compare it with whether the host sends heartbeats. Null
     /// if the device identified the host by its network addresses, or if the check failed earlier.
     /// </summary>
     public Power? Shown { get; init; }
+
+    /// <summary>The device has shown the host's own UUID, serial number or network address, so the plug cannot be another host's.</summary>
+    public bool IdentifiesHost { get; init; }
 
     /// <summary>A setting that should be changed although fencing works, with its remedy; null = none.</summary>
     public string? Warning { get; init; }

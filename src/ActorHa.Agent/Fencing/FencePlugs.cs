@@ -170,7 +170,7 @@ public sealed class FencePlugs(FenceDeviceFactory make) : IAsyncDisposable
         {
             RoundTrip = readyLevels[0].Max(c => c.RoundTrip),
             Warnings = warnings,
-            IdentifiesHost = checks.SelectMany(level => level).All(c => c is { Ready: true, Shown: null }),
+            IdentifiesHost = checks.SelectMany(level => level).All(c => c is { Ready: true, IdentifiesHost: true }),
         };
     }
 

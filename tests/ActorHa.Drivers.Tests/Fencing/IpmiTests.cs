@@ -39,7 +39,7 @@ public sealed class IpmiTests
         foreach (var guid in orders)
         {
             await using var world = new IpmiWorld(Generous, guid);
-            Assert.EndsWith("the BMC has the host's UUID", (await CheckAsync(Bmc(world))).Detail);
+            Assert.True((await CheckAsync(Bmc(world))).IdentifiesHost);
         }
     }
 
@@ -57,6 +57,7 @@ public sealed class IpmiTests
         await using var world = new IpmiWorld(Generous, new byte[16]);
         var check = await CheckAsync(Bmc(world));
         Assert.True(check.Ready, check.Detail);
+        Assert.False(check.IdentifiesHost);
         Assert.Contains("drill", check.Detail);
     }
 

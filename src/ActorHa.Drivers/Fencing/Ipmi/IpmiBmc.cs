@@ -56,7 +56,11 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
         }
 
         var evidence = isOwn == true ? "the BMC has the host's UUID" : "no GUID shows that it is this host's BMC: prove it with a drill";
-        return new(reading.Power == Power.On, $"{reading.Detail}; {evidence}", roundTrip) { Shown = reading.Power };
+        return new(reading.Power == Power.On, $"{reading.Detail}; {evidence}", roundTrip)
+        {
+            Shown = reading.Power,
+            IdentifiesHost = isOwn == true,
+        };
     }
 
     /// <summary>Runs the ordinary check, which only reads.</summary>

@@ -47,8 +47,8 @@ internal sealed class BladeSlotCheck(
         if (may == SnmpWriteAccess.No) return Not(said);
         if (Changed() is { } changed) return Not(changed);
         string[] notes = [.. said.Length > 0 ? new[] { said } : [], .. Notes()];
-        return new ProtectionCheck(
-            true, string.Join("; ", [$"{reading.Detail}; slot {slot} has the host's network addresses", .. notes]), roundTrip);
+        var detail = string.Join("; ", [$"{reading.Detail}; slot {slot} has the host's network addresses", .. notes]);
+        return new ProtectionCheck(true, detail, roundTrip) { IdentifiesHost = true };
     }
 
     /// <summary>

@@ -3,6 +3,9 @@ using System.Diagnostics;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Fencing;
+using ActorHa.Drivers.Fencing.Ipmi;
+using ActorHa.Drivers.Fencing.ModularServer;
+using ActorHa.Drivers.Fencing.Redfish;
 using ActorHa.Ports;
 using ActorHa.Testing;
 
@@ -49,6 +52,7 @@ public sealed class FenceDriverContractTests
         Assert.True(check is { Ready: true, Wrong: false }, check.Detail);
         Assert.True(world.HasPower);
         Assert.InRange(check.RoundTrip, TimeSpan.FromTicks(1), Patience);
+        Assert.Equal(device is ModularServerDevice or RedfishDevice or IpmiBmc, check.IdentifiesHost);
     });
 
     [NeedsFact(Programs, root: true), Trait("Needs", "root")]
