@@ -35,12 +35,12 @@ internal static class FenceRequestStatusMapper
         // Only a silent host is given time to answer.
         FencePhase.Challenged when (request.Operator ?? request.Reason.PolicyName()) is { } by =>
             ("challenged", $"to be powered off at the request of {by}"),
-        FencePhase.Challenged => ("challenged", $"challenged by {request.Asker}, may still report that it is alive"),
+        FencePhase.Challenged => ("challenged", $"to be fenced by {request.Asker}, unless it reports that it is alive"),
         FencePhase.Switching when request.Executor is { } executor => ("switching", $"being powered off by {executor}"),
         FencePhase.Switching => ("switching", "not proven off by the last attempt; retrying"),
         FencePhase.Disputed =>
             ("disputed", "reports that it is alive; its fence stays pending while a power-off command may still take effect"),
-        FencePhase.ChallengedAnew => ("challenged-anew", "reported that it is alive, seems gone again, and is challenged again"),
+        FencePhase.ChallengedAnew => ("challenged-anew", "reported that it is alive, but seems gone again, and is to be fenced"),
         FencePhase.HalfProven => ("half-proven", "proven off by its fence device, the second proof is awaited"),
         _ => throw new UnreachableException($"no text for {phase}"),
     };

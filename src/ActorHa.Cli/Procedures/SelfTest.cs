@@ -45,7 +45,7 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
 
     private async Task MoveAsync(string target)
     {
-        var step = Begin("live move to", target);
+        var step = Begin("move to", target);
         await _guest.CatchUpAsync(_host);
         var began = _clock.GetTimestamp();
         await cluster.MoveAsync(TestGuest.Name, target, mayRestart: true);
@@ -53,7 +53,7 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         // The data that is on the disk now may have been written on the source.
         await _guest.CatchUpAsync(target);
         _host = await _guest.WaitForWriteAsync(StepTimeout, (host, _) => host == target);
-        if (_guest.Last.Boot != boot) step.Name = "offline move to";
+        step.Name = _guest.Last.Boot == boot ? "live move to" : "offline move to";
         await FinishAsync(step, _clock.GetElapsedTime(began));
     }
 

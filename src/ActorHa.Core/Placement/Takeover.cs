@@ -21,7 +21,9 @@ internal static class Takeover
             var (vm, host, reason) = placed;
             // A search takes milliseconds, and has an alarm of its own where it does not.
             if (s.Vm(vm).Search is not null || s.OperationOf(vm) is not null) continue;
-            if (DiskAccess.WhyNotFree(s, v, vm, events) is { } inUse) (host, reason) = (null, inUse);
+            // Until its host has looked for it, a guest that was just added is also listed as an unmanaged writer of its own disks.
+            var isBeingAdded = host is null && HostReports.Unlooked(s, vm) is not null;
+            if (!isBeingAdded && DiskAccess.WhyNotFree(s, v, vm, events) is { } inUse) (host, reason) = (null, inUse);
             if (host is null)
             {
                 // In a new cluster the host that its rules need joins within moments.

@@ -36,11 +36,11 @@ public sealed class FenceRequestStatusMapperTests
         ];
         Assert.Equal(
             [
-                ("challenged", "challenged by rainbowdash, may still report that it is alive"),
+                ("challenged", "to be fenced by rainbowdash, unless it reports that it is alive"),
                 ("switching", "being powered off by rainbowdash"),
                 ("switching", "not proven off by the last attempt; retrying"),
                 ("disputed", "reports that it is alive; its fence stays pending while a power-off command may still take effect"),
-                ("challenged-anew", "reported that it is alive, seems gone again, and is challenged again"),
+                ("challenged-anew", "reported that it is alive, but seems gone again, and is to be fenced"),
                 ("switching", "being powered off by rainbowdash"),
                 ("half-proven", "proven off by its fence device, the second proof is awaited"),
             ],

@@ -74,6 +74,13 @@ public sealed class UnmanagedGuestTests
     }
 
     [Fact]
+    public void A_guest_that_was_just_added_is_not_said_to_wait_for_itself()
+    {
+        var c = WithWebOn(B).And(new VmReleased(Mail, E(1), false)).With(s => s.With(Mail, vm => vm with { Added = s.Index }));
+        c.And(new HostReported(A, I(1), [])).As(A).Decides().ThenRecordsNoAssignment(Mail).ThenBecause("waits for rainbowdash to look");
+    }
+
+    [Fact]
     public void No_vm_starts_on_an_unmanaged_guests_disk_under_another_name()
     {
         var claim = new ClaimDisks(Mail, new() { Identities = [new("base", "wwid-1", IsExact: true)] }, "agent");
