@@ -32,6 +32,23 @@ debian_root_with_qemu() {
   printf '%s\n' "$root"
 }
 
+# debian_root_for_tutorials: Debian 12 with QEMU. What the tutorials install is downloaded into it, because the lab has no Internet.
+debian_root_for_tutorials() {
+  local root=$roots/debian-bookworm-tutorials
+  if [ ! -e "$root/.complete" ]; then
+    rm -rf --one-file-system "$root"
+    cp -a "$(debian_root_with_qemu bookworm)" "$root"
+    rm "$root/.complete"
+    echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
+    chroot "$root" sh -ec '
+      apt-get install -y --download-only etcd-server etcd-client ipmitool
+      apt-get install -y --download-only --no-install-recommends libvirt-daemon-system qemu-utils virtinst' >"$root.log" 2>&1 ||
+      fail "the packages could not be downloaded: see $root.log"
+    touch "$root/.complete"
+  fi
+  printf '%s\n' "$root"
+}
+
 # debian_root_with_storage: Debian 12 with User-Mode Linux, both hypervisors, LXC, and the servers and clients of four kinds of storage.
 debian_root_with_storage() {
   local root=$roots/debian-bookworm-storage

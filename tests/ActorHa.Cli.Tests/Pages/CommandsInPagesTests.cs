@@ -28,6 +28,7 @@ public sealed partial class CommandsInPagesTests
     [InlineData("Run `actorha vm move mail --liv`.")]
     [InlineData("Run `actorha alarm not-protcted`.")]
     [InlineData("```\nactorha join\n```")]
+    [InlineData("```\nroot@pve1:~# actorha protct\n```")]
     [InlineData("```\nsudo actorha protct\n```")]
     [InlineData("```\nactorha status && actorha protct\n```")]
     [InlineData("```\nactorha init --name office \\\n  --witnes spike=192.0.2.3\n```")]
@@ -58,9 +59,18 @@ public sealed partial class CommandsInPagesTests
     /// <summary>The arguments of each command, wherever it stands in a span or in a line of a block.</summary>
     private static IEnumerable<(string Arguments, bool IsInBlock)> Typed(Page page)
     {
-        var lines = page.Blocks.SelectMany(b => b.Replace("\\\n", " ", StringComparison.Ordinal).Split('\n'));
+        var lines = page.Blocks.SelectMany(TypedLines);
         return page.Spans.Select(s => (Text: s, IsInBlock: false)).Concat(lines.Select(l => (Text: l, IsInBlock: true)))
             .SelectMany(code => Invocation().Matches(code.Text).Select(m => (m.Groups[1].Value.Trim(), code.IsInBlock)));
+    }
+
+    /// <summary>In a block that has prompts, the other lines are output.</summary>
+    private static IEnumerable<string> TypedLines(string block)
+    {
+        var lines = block.Replace("\\\n", " ", StringComparison.Ordinal).Split('\n');
+        return HasPrompt(block) ? lines.Where(HasPrompt) : lines;
+
+        static bool HasPrompt(string text) => text.StartsWith("root@", StringComparison.Ordinal);
     }
 
     private static IEnumerable<string> ErrorsOf(Page page) => Typed(page)

@@ -11,7 +11,7 @@ public sealed class LabDevices(SiteDescription site, LabPaths paths)
     /// <summary>What <see cref="SiteDescription.Device"/> may be.</summary>
     public static readonly IReadOnlyList<string> Kinds = ["modular-server", "redfish", "shelly", "tasmota", "ipmi", "fence_ipmilan"];
 
-    private const int FirstPort = 8000;
+    private const int FirstPort = 8000, IpmiPort = 623;
 
     /// <summary>They count only after a drill.</summary>
     public bool AreSmartPlugs => site.Device is "shelly" or "tasmota";
@@ -58,7 +58,7 @@ public sealed class LabDevices(SiteDescription site, LabPaths paths)
     public List<IAsyncDisposable> Start(IReadOnlyList<IBlade> blades, ChassisFaults faults) => [.. Hosts.Select(IAsyncDisposable (host) =>
     {
         var blade = blades.Single(b => b.Slot == host.Slot);
-        var at = new IPEndPoint(IPAddress.Parse(site.Chassis.Address), FirstPort + blade.Slot);
+        var at = EndPointOf(host);
         if (AreIpmi) return new IpmiSimulator(blade, at, site.Chassis.Password);
         HttpDeviceSimulator device = site.Device switch
         {
@@ -74,17 +74,21 @@ public sealed class LabDevices(SiteDescription site, LabPaths paths)
     /// <summary>fence_ipmilan gets its quickest settings: a fixed cipher suite, and no pause after a command.</summary>
     private string IpmiConf(MemberDescription host)
     {
-        var port = FirstPort + host.Slot;
+        var port = EndPointOf(host).Port;
         var keys = site.Device == "ipmi"
             ? $"driver = ipmi, user = {IpmiSimulator.User}, port = {port}"
             : "driver = fence-agent, agent = fence_ipmilan, options "
                 + $"{{ username = {IpmiSimulator.User}, ipport = {port}, lanplus = 1, port_as_ip = 1, cipher = 3, power_wait = 0 }}";
         return $$"""
             cluster.devices.of-{{host.Name}} { {{keys}} }
-            cluster.hosts.{{host.Name}}.fencing = [{ device = of-{{host.Name}}, plug = "{{site.Chassis.Address}}" }]
+            cluster.hosts.{{host.Name}}.fencing = [{ device = of-{{host.Name}}, plug = "{{EndPointOf(host).Address}}" }]
 
             """;
     }
+
+    private IPEndPoint EndPointOf(MemberDescription host) => host.BmcAddress is { } address
+        ? new(IPAddress.Parse(address), IpmiPort)
+        : new(IPAddress.Parse(site.Chassis.Address), FirstPort + host.Slot!.Value);
 
     private X509Certificate2 Certificate() => X509CertificateLoader.LoadPkcs12FromFile(CertificateFile, null);
 }

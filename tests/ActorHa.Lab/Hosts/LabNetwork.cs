@@ -43,7 +43,12 @@ public sealed class LabNetwork(SiteDescription site)
         if (site.DirectLink) In(Switch, "link add br1 type bridge stp_state 0 mcast_snooping 0\nlink set br1 up\n");
         Plug(site.Chassis.Name, [0x02, 0x41, 0x48, 0x00, 0x02, 0x00]);
         In(site.Chassis.Name, $"link set lo up\naddr add {site.Chassis.Address}/{site.PrefixLength} dev eth0\nlink set eth0 up\n");
+        foreach (var host in site.Members.Where(member => member.BmcAddress is not null)) SetBmc(host.Name, isReachable: true);
     }
+
+    /// <summary>Connects or disconnects a BMC that has an address of its own.</summary>
+    public void SetBmc(string host, bool isReachable) =>
+        In(site.Chassis.Name, $"addr {(isReachable ? "add" : "del")} {site.Member(host).BmcAddress}/32 dev eth0\n");
 
     /// <summary>
     /// A fresh namespace for a host, with a cable to the switch and its cuts in force. Addresses are the host's own affair.

@@ -186,6 +186,9 @@ public sealed record ChassisDescription
 /// <param name="Slot">The chassis slot of its blade; null for the witness, which is not in the chassis.</param>
 public sealed record MemberDescription(string Name, string Address, int? Slot)
 {
+    /// <summary>With IPMI: the address of its BMC, which then has the usual port. Null = a port at the chassis' address.</summary>
+    public string? BmcAddress { get; init; }
+
     /// <summary><c>host</c> or <c>witness</c>.</summary>
     [JsonIgnore]
     public string Role => Slot == null ? "witness" : "host";

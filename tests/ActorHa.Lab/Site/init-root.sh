@@ -31,7 +31,16 @@ mount --bind -o ro proc/sys proc/sys
 mount --bind run/boot_id proc/sys/kernel/random/boot_id
 mount -t sysfs -o ro sysfs sys
 mount -t cgroup2 cgroup2 sys/fs/cgroup
+# A host with a BMC has the UUID that its BMC reports.
+if [ -d "$LAB_HOME/etc/sys/class" ]; then
+  cp -r "$LAB_HOME/etc/sys/class" run/lab/class
+  mount --mkdir --bind sys/class/net run/lab/class/net
+  mount --rbind run/lab/class sys/class
+fi
 mount -t tmpfs -o mode=755 dev dev
+mount --mkdir -t devpts -o newinstance,ptmxmode=666,gid=5 devpts dev/pts
+ln -s pts/ptmx dev/ptmx
+[ ! -e /dev/fuse ] || cp -a /dev/fuse dev
 for device in null zero full random urandom tty; do cp -a /dev/$device dev; done
 
 pivot_root . old

@@ -71,8 +71,10 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
                 foreach (var line in Configuration.Read(node, id, code: 2).Current) Console.WriteLine(line);
                 return 0;
             case "set":
-                options.MustBe(node, command, "--onboot", "--tags", "--delete");
-                if (options["--delete"] is not (null or "vmstate" or "tags")) throw Unknown(words);
+                options.MustBe(node, command, "--onboot", "--tags", "--hookscript", "--delete");
+                if (options["--delete"] is not (null or "vmstate" or "tags" or "hookscript")) throw Unknown(words);
+                if (options["--hookscript"] is { } script && !File.Exists(Path.Combine(node.Snippets, Path.GetFileName(script))))
+                    throw new PveException($"hookscript: script '{script}' does not exist");
                 tasks.Change(id, c => Set(c, options));
                 return 0;
             case "unlock":
@@ -106,6 +108,8 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
         if (options["--delete"] == "vmstate") configuration.DeleteSavedMemory();
         if (options["--delete"] == "tags" || options["--tags"] is not null) configuration.Set("tags", options["--tags"]);
         if (options["--onboot"] is { } onboot) configuration.Set("onboot", onboot);
+        if (options["--delete"] == "hookscript") configuration.Set("hookscript", null);
+        if (options["--hookscript"] is { } script) configuration.Set("hookscript", script);
     }
 
     /// <summary>qmeventd's call after a VM's end (qemu-server, CLI::qm). The real one takes the best part of a second.</summary>

@@ -227,5 +227,5 @@ public sealed class PackageFactAttribute : FactAttribute
 {
     /// <summary>Skips it where those are missing.</summary>
     public PackageFactAttribute() => Skip = ReleasedVersion.Missing
-        ?? (PackageTests.Package is null || PackageTests.Root is null ? "needs a package: run ops/test --long package-12" : null);
+        ?? (PackageTests.Package is null || PackageTests.Root is null ? "needs a package: run ops/test --long package-12 tutorials" : null);
 }

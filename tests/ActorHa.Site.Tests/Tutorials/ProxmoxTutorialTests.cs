@@ -1,0 +1,81 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using ActorHa.ProxmoxStandIn;
+using Xunit.Abstractions;
+
+namespace ActorHa.Site.Tests;
+
+/// <summary>The stand-in is where Proxmox VE has its programs and files, so the package runs with its default settings.</summary>
+[Trait("Length", "Long")]
+public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : TutorialSiteTests(output, "tutorial-proxmox.md")
+{
+    protected override string StorageMount => "/mnt/pve/nas";
+
+    private static string DotNet => Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
+
+    private static string StandIn => typeof(StandInNode).Assembly.Location;
+
+    [PackageFact]
+    public async Task Each_command_prints_what_the_page_shows()
+    {
+        await CopyProgramsAsync();
+        foreach (var host in Hosts) Node(host).Install($"{Shared}/{host}");
+        await File.WriteAllTextAsync(
+            $"{Shared}/store/tree/storage.cfg",
+            $"dir: local\n\tpath /var/lib/vz\n\tcontent iso,snippets\n\ndir: nas\n\tpath {StorageMount}\n\tshared 1\n\tcontent images\n");
+        await CreateVmAsync("pve1", "101", "mail");
+        await CreateVmAsync("pve2", "102", "wiki");
+        foreach (var host in Hosts) await StartNodeAsync(host);
+
+        await FollowAsync();
+
+        var refusedCalls = Node("pve1").Refused;
+        Assert.Empty(File.Exists(refusedCalls) ? await File.ReadAllLinesAsync(refusedCalls) : []);
+    }
+
+    private StandInNode Node(string host) => new(host, Hosts, $"{Shared}/store", "/etc/pve", "/run/qemu-server");
+
+    /// <summary>The hosts see only the lab's folder, and have no .NET runtime for the stand-in.</summary>
+    private async Task CopyProgramsAsync()
+    {
+        const string copy = """mkdir "$1"; cp -a "$2/dotnet" "$2/host" "$2/shared" "${3%.dll}".* "$1" """;
+        using var copying = Process.Start("sh", ["-ec", copy, "copy", $"{Shared}/programs", DotNet, StandIn]);
+        await copying.WaitForExitAsync();
+        Assert.Equal(0, copying.ExitCode);
+    }
+
+    private async Task CreateVmAsync(string host, string id, string name)
+    {
+        Directory.CreateDirectory($"{Shared}/storage/images/{id}");
+        await File.WriteAllBytesAsync($"{Shared}/storage/images/{id}/vm-{id}-disk-0.raw", new byte[1 << 20]);
+        await File.WriteAllTextAsync(Node(host).ConfigurationOf(id, host), $"""
+            name: {name}
+            memory: 256
+            onboot: 1
+            smbios1: uuid=5ab0c2e4-1111-4222-8333-444455556{id}
+            virtio0: nas:{id}/vm-{id}-disk-0.raw
+
+            """);
+    }
+
+    private async Task StartNodeAsync(string host)
+    {
+        await Console.ShellAsync(host, $"""
+            cd {Shared}/{host}
+            sed -i "s|^exec '[^']*' '{StandIn}'|exec {Shared}/programs/dotnet {Shared}/programs/{Path.GetFileName(StandIn)}|" *
+            cp qm pvecm pvesm pvesr ha-manager /usr/sbin
+            mkdir -p /etc/pve /var/lib/vz/snippets
+            cat >/etc/systemd/system/pve-cluster.service <<END
+            [Service]
+            ExecStart={Shared}/{host}/node
+            KillMode=process
+            [Install]
+            WantedBy=multi-user.target
+            END
+            systemctl enable --quiet --now pve-cluster
+            """);
+        await Site.AwaitAsync($"the VM of {host} to run", RunsAsync, Generous);
+
+        async Task<bool> RunsAsync() => await Console.ShellAsync(host, "find /run -path '/run/qemu-server/*.pid'") != "";
+    }
+}

@@ -1,0 +1,152 @@
+using System.Diagnostics;
+using System.Text.RegularExpressions;
+using ActorHa.Lab;
+using ActorHa.Lab.Demo;
+using Xunit.Abstractions;
+
+namespace ActorHa.Site.Tests;
+
+/// <summary>
+/// The base of tests that type a tutorial's commands on three clean Debian systems, with the real package and <c>ipmi_sim</c> as BMCs.
+/// With <c>ACTORHA_REWRITE=1</c>, an output that differs is written to the page instead of failing the test.
+/// </summary>
+public abstract partial class TutorialSiteTests(ITestOutputHelper output, string pageName) : IAsyncLifetime
+{
+    protected static readonly TimeSpan Generous = TimeSpan.FromMinutes(6);
+    protected static readonly IReadOnlyList<string> Hosts = ["pve1", "pve2"], Members = [.. Hosts, "witness"];
+
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly TutorialPage _page = new(File.ReadAllText(PathOf(pageName)));
+    private readonly Dictionary<TutorialStep, string> _newOutputs = [];
+
+    /// <summary>The tokens that were printed last. A page calls them TOKEN1 and TOKEN2.</summary>
+    private string[] _tokens = [];
+
+    protected LabPaths Paths { get; } = new ShippedSite().Paths;
+
+    protected LabClient Lab => new(Paths.Dir);
+
+    protected RunningSite Site => new(Lab, Paths);
+
+    private protected MemberConsole Console => new(Lab, Say, "actorha");
+
+    protected SiteDescription Description => new()
+    {
+        Name = Paths.DerivedName(),
+        Systemd = true,
+        Unconfigured = true,
+        Root = PackageTests.Root,
+        Device = "ipmi",
+        Chassis = new() { Address = "192.0.2.2" },
+        Members =
+        [
+            new("pve1", "192.0.2.11", Slot: 1) { BmcAddress = "192.0.2.21" },
+            new("pve2", "192.0.2.12", Slot: 2) { BmcAddress = "192.0.2.22" },
+            new("witness", "192.0.2.13", Slot: null),
+        ],
+    };
+
+    /// <summary>A folder that all members see, and that is empty when a test begins.</summary>
+    protected string Shared => Path.Combine(Paths.Dir, "tutorial");
+
+    /// <summary>Where the hosts have their shared storage.</summary>
+    protected virtual string StorageMount => "/srv/vms";
+
+    private static bool Rewrites => Environment.GetEnvironmentVariable("ACTORHA_REWRITE") == "1";
+
+    public async Task InitializeAsync()
+    {
+        await LabBuilder.DownAsync(Description.Name, _ => { });
+        File.Delete($"{Paths.Dir}.console");
+        if (Directory.Exists(Shared)) Directory.Delete(Shared, recursive: true);
+        Directory.CreateDirectory($"{Shared}/storage");
+        File.Copy(PackageTests.Package!, $"{Shared}/actorha_{Core.Readers.Today}_amd64.deb");
+        await LabBuilder.UpAsync(Description, Paths, fresh: true, Say);
+        await PrepareMachinesAsync();
+    }
+
+    public async Task DisposeAsync()
+    {
+        if (_newOutputs.Count > 0) await File.WriteAllTextAsync(PathOf(pageName), _page.With(_newOutputs));
+        await LabBuilder.DownAsync(Description.Name, Say);
+    }
+
+    protected static string PathOf(string page) => Path.Combine(ReleasedVersion.Repository!, "docs", page);
+
+    /// <summary>Provides what a tutorial asks for at its beginning: the package's file on each machine, and the storage.</summary>
+    protected async Task PrepareMachinesAsync()
+    {
+        foreach (var member in Members)
+        {
+            await Console.BootedAsync(member);
+            await Console.ShellAsync(member, $"cp {Shared}/*.deb /root");
+        }
+
+        var mount = $"mkdir -p {StorageMount}; echo {Shared}/storage {StorageMount} none bind >>/etc/fstab; mount -a";
+        foreach (var host in Hosts) await Console.ShellAsync(host, mount);
+    }
+
+    /// <summary>Types the commands of these sections, or of the whole page.</summary>
+    protected async Task FollowAsync(params string[] sections)
+    {
+        Assert.NotEmpty(_page.Steps);
+        Assert.Empty(sections.Except(_page.Steps.Select(step => step.Section)));
+        foreach (var step in _page.Steps.Where(step => sections.Length == 0 || sections.Contains(step.Section))) await FollowAsync(step);
+    }
+
+    /// <summary>Types a command that must succeed. Passwords and confirmations are answered here.</summary>
+    protected async Task<string> TypeAsync(string member, string command, Func<string, string?> answer)
+    {
+        var typed = _tokens.Index().Aggregate(command, (text, token) => text.Replace($"TOKEN{token.Index + 1}", token.Item));
+        // APT asks nothing, but prints some lines in parts that look like questions.
+        var mayAsk = !command.StartsWith("apt-get", StringComparison.Ordinal);
+        var (code, screen) = await new RootTerminal(Lab, Say).TypeAsync(member, typed, mayAsk ? Answer : null);
+        var hasFindings = code == 4 && ReadingCommand().IsMatch(command);
+        Assert.True(code == 0 || hasFindings, $"{command} on {member} exited with {code}:\n{screen}");
+
+        if (MemberConsole.Tokens(screen) is [_, ..] tokens) _tokens = tokens;
+        screen = _tokens.Index().Aggregate(screen, (text, token) => text.Replace(token.Item, $"TOKEN{token.Index + 1}"));
+        // The terminal itself echoes an answer that arrives before the program has begun to read.
+        screen = screen.Replace($" {Description.Chassis.Password}", "").Replace("y\ny\n", "y\n");
+        return DashboardPassword().Replace(screen, "PASSWORD");
+
+        string Answer(string question)
+        {
+            if (question.StartsWith("Password", StringComparison.Ordinal)) return Description.Chassis.Password;
+            if (question.Contains("[y/n", StringComparison.OrdinalIgnoreCase)) return "y";
+            return answer(question) ?? throw new InvalidOperationException($"the manual has no answer to: {question}");
+        }
+    }
+
+    private async Task FollowAsync(TutorialStep step)
+    {
+        var screen = await TypeAsync(step.Member, step.Command, step.AnswerTo);
+
+        // A person types more slowly than this test, so a command that only reads is repeated until the cluster has caught up.
+        var until = _clock.Elapsed + (Rewrites ? TimeSpan.FromSeconds(15) : Generous);
+        bool MayRepeat() => ReadingCommand().IsMatch(step.Command) && _clock.Elapsed < until;
+        while (step.MissingIn(screen).Length > 0 && MayRepeat())
+        {
+            await Task.Delay(TimeSpan.FromSeconds(5));
+            screen = await TypeAsync(step.Member, step.Command, step.AnswerTo);
+        }
+
+        var missing = step.MissingIn(screen);
+        if (missing.Length == 0) return;
+        Assert.True(Rewrites, $"{pageName} shows lines that {step.Command} has not printed:\n{string.Join('\n', missing)}");
+        _newOutputs[step] = screen;
+    }
+
+    private void Say(string text)
+    {
+        var line = $"{_clock.Elapsed.TotalSeconds,7:0.0} s  {text}";
+        output.WriteLine(line);
+        File.AppendAllText($"{Paths.Dir}.console", line + "\n");
+    }
+
+    [GeneratedRegex("^actorha (status|doctor|vm list|history|forecast)")]
+    private static partial Regex ReadingCommand();
+
+    [GeneratedRegex(@"(?<=The dashboard's password is )\S+(?=\.)")]
+    private static partial Regex DashboardPassword();
+}
