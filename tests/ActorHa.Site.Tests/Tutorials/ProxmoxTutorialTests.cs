@@ -1,6 +1,10 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using ActorHa.Dashboard.Tests;
+using ActorHa.Lab;
+using ActorHa.Ports.Api;
 using ActorHa.ProxmoxStandIn;
+using Microsoft.Playwright;
 using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
@@ -28,9 +32,26 @@ public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : TutorialSit
         foreach (var host in Hosts) await StartNodeAsync(host);
 
         await FollowAsync();
+        await OpenDashboardAsync();
 
         var refusedCalls = Node("pve1").Refused;
         Assert.Empty(File.Exists(refusedCalls) ? await File.ReadAllLinesAsync(refusedCalls) : []);
+    }
+
+    /// <summary>The picture of this page is docs/dashboard.png.</summary>
+    private async Task OpenDashboardAsync()
+    {
+        await Site.AwaitAsync("pve1 to be back", async () => (await Site.StatusAsync("pve1"))?.IsHealthy() == true, Generous);
+        var dashboards = LabDashboards.For(Description, isSecure: true);
+        using var forwarder = new DashboardForwarder(Description with { Dashboards = dashboards });
+        await using var browser = await Browser.StartAsync();
+        var page = await browser.OpenAsync(dashboards.UrlOf("pve2"));
+        await page.GetByLabel("Password").FillAsync(DashboardPassword);
+        await page.Keyboard.PressAsync("Enter");
+
+        await Assertions.Expect(page.Locator("body")).ToContainTextAsync("pve1 was lost");
+        await Assertions.Expect(page.Locator("body")).Not.ToContainTextAsync("serious");
+        await browser.CheckAsync(page, "tutorial");
     }
 
     private StandInNode Node(string host) => new(host, Hosts, $"{Shared}/store", "/etc/pve", "/run/qemu-server");

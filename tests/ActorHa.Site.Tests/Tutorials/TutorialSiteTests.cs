@@ -52,6 +52,9 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
     /// <summary>Where the hosts have their shared storage.</summary>
     protected virtual string StorageMount => "/srv/vms";
 
+    /// <summary>The password that <c>actorha init</c> has printed.</summary>
+    protected string DashboardPassword { get; private set; } = "";
+
     private static bool Rewrites => Environment.GetEnvironmentVariable("ACTORHA_REWRITE") == "1";
 
     public async Task InitializeAsync()
@@ -104,11 +107,12 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
         var hasFindings = code == 4 && ReadingCommand().IsMatch(command);
         Assert.True(code == 0 || hasFindings, $"{command} on {member} exited with {code}:\n{screen}");
 
+        if (PrintedPassword().Match(screen) is { Success: true } password) DashboardPassword = password.Value;
         if (MemberConsole.Tokens(screen) is [_, ..] tokens) _tokens = tokens;
         screen = _tokens.Index().Aggregate(screen, (text, token) => text.Replace(token.Item, $"TOKEN{token.Index + 1}"));
         // The terminal itself echoes an answer that arrives before the program has begun to read.
         screen = screen.Replace($" {Description.Chassis.Password}", "").Replace("y\ny\n", "y\n");
-        return DashboardPassword().Replace(screen, "PASSWORD");
+        return PrintedPassword().Replace(screen, "PASSWORD");
 
         string Answer(string question)
         {
@@ -148,5 +152,5 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
     private static partial Regex ReadingCommand();
 
     [GeneratedRegex(@"(?<=The dashboard's password is )\S+(?=\.)")]
-    private static partial Regex DashboardPassword();
+    private static partial Regex PrintedPassword();
 }
