@@ -124,7 +124,9 @@ internal sealed class ActorRuntime(TimeProvider time, ILogger log) : Akka.Actor.
     {
         // Akka and reflection wrap an exception that is thrown while an actor is created.
         var reason = (cause is ActorInitializationException ? cause.GetBaseException() : cause).Message;
-        if (Escalated.TrySetResult(new FatalActorFailure(actor, $"{actor} failed: {reason}"))) ActorLog.Escalated(log, cause, actor);
+        // The log entry comes first: it has the stack trace, and the agent may exit as soon as it learns of the failure.
+        ActorLog.Escalated(log, cause, actor);
+        Escalated.TrySetResult(new FatalActorFailure(actor, $"{actor} failed: {reason}"));
     }
 }
 
