@@ -136,6 +136,8 @@ public sealed class SocketTests : IAsyncLifetime
         var set = new VarBind(OneNumber.Name, new SnmpValue.Integer(3));
         var answer = Assert.IsType<SnmpAnswer.NoAnswer>(await patient.SetAsync([set], null, TimeSpan.FromMilliseconds(500)));
         Assert.True(answer.Sent);
+        // On a busy machine, the SET may still be in the device's socket.
+        for (var waited = Stopwatch.StartNew(); Volatile.Read(ref heard) == 0 && waited.Elapsed < Patience;) await Task.Delay(10);
         gate = _ => ValueTask.FromResult(true);
         await patient.GetAsync([OneNumber.Name], Patience);
         Assert.Equal(1, heard);

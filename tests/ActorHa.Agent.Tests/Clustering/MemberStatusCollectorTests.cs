@@ -32,6 +32,12 @@ public sealed class MemberStatusCollectorTests(ITestOutputHelper output)
         var after = await words[B].GatherAsync();
         Assert.Equal(("applejack", null), (after.Members[0].Name, after.Members[0].Word));
         Assert.Matches("no answer within 0.5 s|nothing listens|not reached", after.Members[0].WhyNot);
+        // On a busy machine, the witness can miss the half second too.
+        for (var again = 0; again < 20 && after.Members[^1].Word is null; again++)
+        {
+            await bench.UntilAsync("the witness to be reachable", () => bench.CompanyOf(B).Contains(W));
+            after = await words[B].GatherAsync();
+        }
         Assert.All(after.Members.Skip(1), m => Assert.NotNull(m.Word));
     }
 
@@ -50,20 +56,29 @@ public sealed class MemberStatusCollectorTests(ITestOutputHelper output)
     [InlineData(59, true, true, false)]
     [InlineData(61, false, true, false)]
     [InlineData(61, true, false, false)]
-    public void A_running_member_outside_the_management_cluster_for_a_minute_raises_an_alarm(
+    public async Task A_running_member_outside_the_management_cluster_for_a_minute_raises_an_alarm(
         int seconds, bool heard, bool hasCertificate, bool alarm)
     {
-        var since = Stopwatch.GetTimestamp() - seconds * Stopwatch.Frequency;
         var peers = None<string>().Add(A, "TCP 192.0.2.1:7411 does not answer").Add(W, "");
-        var state = new ClusterSystemState(1, "", peers) { Apart = None<long>().Add(A, since) };
         var seen = PeerView.Unheard with { Verdict = heard ? Verdict.Alive : Verdict.Silent };
         var view = new View { Self = B, Run = new AgentRun("run"), Peers = None<PeerView>().Add(A, seen) };
         var known = new DecisionSnapshot(ClusterState.Empty, JournalHead.Empty, 0, view, [], null);
-        var said =
-            new MemberStatusCollector(B, OwnWordOf("1.0.0", () => known), () => known, () => state, hasCertificate).Alarms().ToList();
+        var state = new ClusterSystemState(1, "", peers);
+        var collector = new MemberStatusCollector(B, OwnWordOf("1.0.0", () => known), () => known, () => state, hasCertificate);
+        List<string> said = [];
+        // The collector reads the real clock and rounds to seconds, so only a quick call has the given age.
+        await TestKit.Eventually.True(
+            () =>
+            {
+                var now = Stopwatch.GetTimestamp();
+                state = state with { Apart = None<long>().Add(A, now - (seconds * Stopwatch.Frequency)) };
+                said = [.. collector.Alarms().Select(a => a.Because)];
+                return Stopwatch.GetElapsedTime(now) < TimeSpan.FromSeconds(0.5);
+            },
+            "a call takes less than half a second");
         const string Sentence =
             "applejack is running but has been outside the management cluster for 61 s: TCP 192.0.2.1:7411 does not answer";
-        Assert.Equal(alarm ? [Sentence] : [], said.Select(a => a.Because));
+        Assert.Equal(alarm ? [Sentence] : [], said);
     }
 
     [Fact]

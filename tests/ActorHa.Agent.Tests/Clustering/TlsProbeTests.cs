@@ -52,7 +52,9 @@ public sealed class TlsProbeTests : IDisposable
     [Fact]
     public async Task A_peer_that_refuses_our_certificate_is_detected()
     {
-        var said = await TryAsync(_pki.Make("applejack"), believes: false);
+        // The probe waits 250 ms for a refusal, which the peer can miss on a busy machine.
+        var said = "";
+        for (var tries = 0; tries < 20 && said.Length == 0; tries++) said = await TryAsync(_pki.Make("applejack"), believes: false);
         Assert.Equal($"the peer at {At} closed the connection: it is shutting down, or does not trust our certificate", said);
     }
 

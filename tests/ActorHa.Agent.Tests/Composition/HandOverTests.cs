@@ -104,8 +104,10 @@ public sealed class HandOverTests
         }), _guests, more => _patience = more, _time).RunAsync(accepted: true);
         await LaterAsync(5);
         Assert.Empty(_guests.Asked);
+        await Eventually.True(() => _time.Armed > 0, "the handover pauses");
         Volatile.Write(ref quorate, false);
         await LaterAsync(5);
+        await Eventually.True(() => _time.Armed > 0, "the handover has looked again, and pauses");
         // It was taken out of the configuration just before.
         Assert.Equal([(Mail, VmConfig.UsualStopGrace)], _guests.Asked);
         _guests.End.SetResult();

@@ -90,6 +90,8 @@ public sealed class WorkerActorsTests
         await stage.HearAsync(m => m is VmStatusReported { Seen.Condition: VmCondition.Unknown });
         stage.WorkerActors.Dispatch(
             Orders.Nothing with { Vms = Orders.Nothing.Vms.Add(Mail, new VmOrder(VmMode.Start, new Epoch(5), 7, "", TimeSpan.Zero)) });
+        // The hypervisor answers only after the order, or a search in between would rightly lead to the start.
+        stage.WorkerActors.Dispatch(Orders.Nothing with { KillAll = true });
         hypervisor.Silent = false;
         stage.WorkerActors.Dispatch(Orders.Nothing with { KillAll = true });
         await stage.HearAsync(m => m is VmStatusReported { Seen.Condition: VmCondition.Absent });

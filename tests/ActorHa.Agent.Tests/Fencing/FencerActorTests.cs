@@ -55,7 +55,12 @@ public sealed class FencerActorTests
         }
         await stage.SettledAsync();
         // retry-most, with its jitter: 24 to 36 s.
-        time.Advance(36 * Second);
+        // The clock stops at the check: during one long step, the actor could set its next timer from any moment of that step.
+        for (var seconds = 0; seconds < 36 && !quorum.HasMessages; seconds++)
+        {
+            time.Advance(Second);
+            await stage.SettledAsync();
+        }
         Assert.False(await Ready(quorum));
         await quorum.NoneForAsync(20 * Second, time, stage);
     }

@@ -55,7 +55,7 @@ public class HeartbeatThreadTests
         using var mended = new Member("rainbowdash", bind: address);
         mended.Heart.Start([new HeartbeatPeer(a.Name, a.Heart.Local), new HeartbeatPeer(c.Name, c.Heart.Local)]);
         await Eventually.True(() => a.Heart.OtherKeys.Count + c.Heart.OtherKeys.Count == 0, "nobody is doubted any more");
-        Assert.NotNull(a.LastOf(mended));
+        await Eventually.True(() => a.LastOf(mended) is not null, "its heartbeat is delivered");
     }
 
     [Fact]

@@ -24,9 +24,10 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
         {
             await Eventually.TrueAsync(() => leadership.MoveToAsync(name), $"move to {name}");
             EtcdLeaderReport? report = null;
-            await Eventually.TrueAsync(async () => (report = await leadership.LookAsync()).Sure, "agreement");
+            await Eventually.TrueAsync(
+                async () => (report = await leadership.LookAsync()).Sure && report.Members.All(m => m.Answered),
+                "agreement with an answer of each member");
             Assert.Equal(name, report!.Leader);
-            Assert.All(report.Members, m => Assert.True(m.Answered, m.Detail));
             head = await JournalStoreContract.Committed(store, head, $"under {name}");
         }
     }

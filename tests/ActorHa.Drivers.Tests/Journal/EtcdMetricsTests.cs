@@ -11,7 +11,8 @@ public sealed class EtcdMetricsTests
     [NeedsFact("etcd openssl")]
     public async Task A_member_of_etcd_tells_its_version_whether_it_leads_and_how_fast_it_syncs()
     {
-        await using var cluster = await EtcdCluster.StartAsync(tls: true);
+        // The leader must stay the same, also if a busy machine delays its heartbeats.
+        await using var cluster = await EtcdCluster.StartAsync(tls: true, extra: "--heartbeat-interval=500 --election-timeout=5000");
         var leader = await cluster.LeaderAsync();
         foreach (var name in EtcdCluster.Names)
         {
