@@ -18,13 +18,18 @@ debian_root() {
   printf '%s\n' "$root"
 }
 
+# copy_root FROM TO: begins a root as a copy of another, and replaces what an interrupted run has left.
+copy_root() {
+  rm -rf --one-file-system "$2"
+  cp -a "$1" "$2"
+  rm "$2/.complete"
+}
+
 # debian_root_with_qemu SUITE: the same with QEMU installed, for the lab's hosts.
 debian_root_with_qemu() {
   local root=$roots/debian-$1-qemu
   if [ ! -e "$root/.complete" ]; then
-    rm -rf --one-file-system "$root"
-    cp -a "$(debian_root "$1")" "$root"
-    rm "$root/.complete"
+    copy_root "$(debian_root "$1")" "$root"
     chroot "$root" env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends qemu-system-x86 >"$root.log" 2>&1 ||
       fail "QEMU could not be installed: see $root.log"
     touch "$root/.complete"
@@ -36,9 +41,7 @@ debian_root_with_qemu() {
 debian_root_for_tutorials() {
   local root=$roots/debian-bookworm-tutorials
   if [ ! -e "$root/.complete" ]; then
-    rm -rf --one-file-system "$root"
-    cp -a "$(debian_root_with_qemu bookworm)" "$root"
-    rm "$root/.complete"
+    copy_root "$(debian_root_with_qemu bookworm)" "$root"
     echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
     chroot "$root" sh -ec '
       apt-get install -y --download-only etcd-server etcd-client ipmitool
@@ -53,9 +56,7 @@ debian_root_for_tutorials() {
 debian_root_with_storage() {
   local root=$roots/debian-bookworm-storage
   if [ ! -e "$root/.complete" ] || [ ! -e "$root/usr/bin/lxc-start" ]; then
-    rm -rf --one-file-system "$root"
-    cp -a "$(debian_root bookworm)" "$root"
-    rm "$root/.complete"
+    copy_root "$(debian_root bookworm)" "$root"
     printf 'installing the storage servers\n' >&2
     printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
     echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
@@ -75,9 +76,7 @@ debian_root_with_storage() {
 debian_root_with_zfs() {
   local root=$roots/debian-bookworm-zfs
   if [ ! -e "$root/.complete" ]; then
-    rm -rf --one-file-system "$root"
-    cp -a "$(debian_root bookworm)" "$root"
-    rm "$root/.complete"
+    copy_root "$(debian_root bookworm)" "$root"
     printf 'compiling ZFS\n' >&2
     printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
     echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
