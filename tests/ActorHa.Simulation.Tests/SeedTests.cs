@@ -26,6 +26,8 @@ public sealed class SeedTests
     [InlineData(92001006)] // people have started two guests on one disk in observe mode, and a standby would migrate one
     [InlineData(93001526)] // observe mode: a VM leaves a host whose agent is down, and then gets an overlay
     [InlineData(94000011)] // a running guest is added while another VM waits for its disk under a second name
+    [InlineData(1051)] // a running VM is given another VM's disk, while a third waits for its old one under a second name
+    [InlineData(1951)] // a group leaves a host one by one, and a strict rule keeps an awaited VM from following
     public void A_seed_of_any_size_has_no_finding(int seed) => Assert.Null(Run.Play(Plan.Of(seed)).Breach);
 
     [Fact]

@@ -41,8 +41,12 @@ internal sealed class DiskUsers
         foreach (var (vm, config) in s.Config.Vms) _needs[vm] = v.DisksOf(vm, config).Union(v.Described.GetValueOrDefault(vm)?.Disks);
         // One disk may have two names.
         foreach (var (vm, state) in s.Derived.Vms)
-            if (state.Storage is { } storage && NeededBy(vm).Union(state.Writes) is var names)
-                _needs[vm] = NeededBy(vm).Union(new(storage.Identities.Where(disk => names.Has(disk.Name)).Select(disk => disk.Id)));
+        {
+            if (state.Storage is null) continue;
+            var names = NeededBy(vm).Union(state.Writes);
+            var identities = VmStorage.IdentitiesOf(state).Where(disk => names.Has(disk.Name));
+            _needs[vm] = NeededBy(vm).Union(new(identities.Select(disk => disk.Id)));
+        }
         foreach (var (vm, state) in s.Derived.Vms)
         {
             if (!Presence.IsAnywhere(s, vm)) continue;

@@ -165,7 +165,7 @@ public static class GiveBackRules
             IsRunning = true,
             MemoryMb = s.Config.Vms[vm].MemoryMb,
             Disks = v.DisksOf(vm, s.Config.Vms[vm]).Union(s.Vm(vm).Writes),
-            DiskIds = s.Vm(vm).Storage is { } storage ? new(storage.Identities.Select(disk => disk.Id)) : null,
+            DiskIds = s.Vm(vm).Storage is null ? null : new(VmStorage.IdentitiesOf(s.Vm(vm)).Select(disk => disk.Id)),
         });
         var h = s.Host(host);
         return new(host, h.Joined, [.. guests.Where(guest => !guest.Disks.IsEmpty).Select(guest => HostInventory.Recordable(s, guest))], [])

@@ -20,7 +20,7 @@ internal sealed class DiskHandOvers
             if (before is not null && GuestOf(before) == GuestOf(config)) continue;
             if (dropped[GuestOf(config)].ToList() is [var oldName, ..])
             {
-                _events.Add(new VmStorageRecorded(vm, RecordOf(oldName)));
+                Replace(vm, RecordOf(oldName));
                 continue;
             }
 
@@ -54,7 +54,15 @@ internal sealed class DiskHandOvers
         var identities = records.SelectMany(record => record.Identities).Where(disk => disks.Has(disk.Name));
         var doubts = records.SelectMany(record => record.Doubts).Where(disk => disks.Has(disk.Name));
         var replicas = _s.Vm(vm).Storage?.Replicas ?? DiskSet.Empty;
-        _events.Add(new VmStorageRecorded(vm, new(newest.Host, [.. identities], replicas) { Doubts = [.. doubts] }));
+        Replace(vm, new(newest.Host, [.. identities], replicas) { Doubts = [.. doubts] });
+    }
+
+    /// <summary>Gives a VM a new record. Its process keeps its old disks, on which no other VM may start under a second name.</summary>
+    private void Replace(VmName vm, VmStorage record)
+    {
+        var former = Presence.IsAnywhere(_s, vm) ? VmStorage.IdentitiesOf(_s.Vm(vm)).Except(record.Identities) : [];
+        var complete = new VmStorageRecorded(vm, record with { FormerIdentities = [.. former] });
+        _events.Add(_s.AllRead(complete) ? complete : new VmStorageRecorded(vm, record));
     }
 
     private bool HasNewest(VmName vm, MemberName host) => RecordOf(vm).Host == host || NewestData.OfCopies(_s, vm, host).IsYes;

@@ -13,6 +13,13 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
     public ImmutableArray<DiskDoubt> Doubts { get; init; } = [];
 
     /// <summary>
+    /// The disks that the VM's process had when a configuration gave the VM those of another. They count while they are among
+    /// <see cref="VmState.Writes"/>, and <see cref="Host"/> says nothing about them.
+    /// </summary>
+    [Since("0.5.0")]
+    public ImmutableArray<DiskIdentity> FormerIdentities { get; init; } = [];
+
+    /// <summary>
     /// The record that follows from a host's facts; null if there is nothing to know. A disk that is missing, or a DRBD resource that is
     /// down, is not one that the VM no longer has, so what was recorded of it stays.
     /// </summary>
@@ -39,6 +46,11 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
     internal static bool AreAlike(VmStorage? a, VmStorage? b) => a is null || b is null
         ? a == b
         : a.Identities.SequenceEqual(b.Identities) && a.Replicas.Equals(b.Replicas) && a.Doubts.SequenceEqual(b.Doubts);
+
+    /// <summary>The identities of a VM's recorded disks, and of the former ones that its process still has.</summary>
+    internal static IEnumerable<DiskIdentity> IdentitiesOf(VmState state) => state.Storage is { } storage
+        ? storage.Identities.Concat(storage.FormerIdentities.Where(disk => state.Writes?.Has(disk.Name) == true))
+        : [];
 
     /// <summary>The files and devices that it knows something of.</summary>
     internal DiskSet Names() => new(Identities.Select(disk => disk.Name).Concat(Doubts.Select(disk => disk.Name)));

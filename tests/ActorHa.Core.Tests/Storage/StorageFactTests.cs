@@ -29,6 +29,29 @@ public sealed class StorageFactTests
         Assert.Contains("mail may write to it", decision.Because);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_running_vm_that_is_given_other_disks_still_keeps_others_from_its_own_under_a_second_name(bool inMaintenance)
+    {
+        var c = SiteOf("qemu", (Mail, "@/a.img"), (Lists, "@/b.img")).As(A).And(
+            new VmStorageRecorded(Mail, new(A, [new("/a.img", "naa.1", true)], DiskSet.Empty)),
+            new VmStorageRecorded(Lists, new(A, [new("/b.img", "naa.2", true)], DiskSet.Empty)));
+        if (inMaintenance) c.After(new SetMaintenance(true, null, "ann"));
+
+        // The second file replaces a record that has former identities already.
+        foreach (var disks in new[] { "@/b.img", "@/b.img@/c.img" })
+        {
+            c.After(FileWith(c, Defined("qemu", (Mail, disks), (Lists, "@/link.img"))));
+
+            Assert.Equal("naa.2", c.State.Vm(Mail).Storage!.Identities[0].Id);
+            Assert.Contains("naa.1: mail may write to it", Claim(c, Lists, new("/link.img", "naa.1", true)).Because);
+        }
+
+        c.And(new VmReleased(Mail, E(1), false), new VmAssigned(Mail, A, I(1), E(9)));
+        Assert.True(Claim(c, Lists, new("/link.img", "naa.1", true)).Acts);
+    }
+
     [Fact]
     public void The_forecast_counts_the_lease_and_names_the_remedy()
     {

@@ -11,7 +11,10 @@ public static class StrictRules
         var rules = VmRelations.Of(s.Config.Vms);
         if (vms.SelectMany(rules.ApartFrom).Any(other => s.Owns(host, other))) return false;
         var group = vms.SelectMany(rules.With).Except(vms).ToList();
-        if (group.Exists(s.IsOwned)) return group.Exists(other => s.Owns(host, other));
+        // A VM that is being stopped gives its group no place, once another member has one.
+        var staying = group.FindAll(other => s.IsOwned(other) && s.PhaseOf(other) != VmPhase.Stopping);
+        var placed = staying.Count > 0 ? staying : group.FindAll(s.IsOwned);
+        if (placed.Count > 0) return placed.Exists(other => s.Owns(host, other));
         return group.TrueForAll(other => !s.Vm(other).Wanted || HostCapacity.Allowed(s, other).Contains(host));
     }
 
