@@ -42,7 +42,7 @@ public sealed class CommandTests
         TheSite().Commands(new MoveVm(Mail, NoHost, Op)).ThenNothing("there is no host nobody");
         TheSite().Commands(new MoveVm(Mail, A, Op)).ThenNothing("mail is on applejack already");
         TheSite(b => b.Vms[Mail] = b.Vms[Mail] with { Hosts = [A] }).Commands(new MoveVm(Mail, B, Op)).ThenNothing("mail may not run on rainbowdash");
-        TheSite().And(Asks(B, A)).Commands(new MoveVm(Mail, B, Op)).ThenNothing("rainbowdash is not admitted, or has a fence pending");
+        TheSite().And(Asks(B, A)).Commands(new MoveVm(Mail, B, Op)).ThenNothing("rainbowdash may not run VMs yet, or is being fenced");
         TheSite(b => b.Vms[Mail] = b.Vms[Mail] with { MemoryMb = 300 }).Commands(new MoveVm(Mail, B, Op)).ThenNothing("mail needs 300 MiB, rainbowdash has 256");
         TheSite().And(Asks(B, A)).Commands(new MoveVm(Mail, null, Op)).ThenNothing("no other host can take mail now");
         TheSite().Commands(new MoveVm(Mail, null, Op)).ThenRecords<VmMoveOrdered>(m => m.Target == B);

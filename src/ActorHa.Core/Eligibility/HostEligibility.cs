@@ -48,7 +48,7 @@ internal static class HostEligibility
     /// <summary>A host in standby takes a VM that nobody can reach where it is, as it would take it in a failover.</summary>
     private static bool IsLastResort(in Question q) => q.Vm != default && IsolatedVms.IsOnIsolatedHost(q.State, q.Vm);
 
-    private static string Ineligible(MemberName host) => $"{host} is not admitted, or has a fence pending";
+    private static string Ineligible(MemberName host) => $"{host} may not run VMs yet, or is being fenced";
 
     private static string? WhyNoMemory(in Question q)
     {

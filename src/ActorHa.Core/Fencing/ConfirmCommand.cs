@@ -59,7 +59,7 @@ public static class ConfirmCommand
         var lifetime = s.Config.Timers.SetLifetime;
         if (request.Phase(s.Host(host)) == FencePhase.Disputed && spoke < lifetime)
             return $"{host} reported in the journal {Seconds(spoke)} ago that it is alive: refused within {Seconds(lifetime)} of that, "
-                + "unless it is challenged again and does not answer";
+                + "unless it is asked again and does not answer";
         if (peer.HeardAt is null)
         {
             // A join is a sign of life too, even if no heartbeat has arrived yet.

@@ -108,7 +108,7 @@ internal static class DrillRules
         if (PowerCommands.WhyNotForData(s, host) is { } data) return data;
         if (!isForced && PowerCommands.WhyNotForGuests(s, host) is { } guests) return guests;
         var isHealthy = s.Host(host).IsFit && v.Peer(host).Verdict == Verdict.Alive;
-        return isHealthy ? null : $"{host} is not alive and admitted: a drill needs a healthy host";
+        return isHealthy ? null : $"{host} is not online and ready for VMs: a drill needs a healthy host";
     }
 
     /// <summary>The next step of a drill; others end it when its executor is gone.</summary>
@@ -127,7 +127,7 @@ internal static class DrillRules
             if (d.Fault.Length > 0) return End(host, DrillGrade.Failed, d.Fault, null);
             if (d.Admitted > 0 && d.Executor == v.Self) return Passed(s, v, host, d);
             if (v.SinceLearned(d.Index) > Patience + (d.Executor == v.Self ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter))
-                return End(host, DrillGrade.Failed, d.Joined > 0 ? "it joined and was not admitted" : $"it did not join within {Patience.TotalMinutes:0} min", null);
+                return End(host, DrillGrade.Failed, d.Joined > 0 ? "it joined, but may not run VMs" : $"it did not join within {Patience.TotalMinutes:0} min", null);
             if (d.Executor != v.Self) continue;
             if (!h.IsLiving && d.On == 0 && PendingPowerOff.MayCome(s, v, host))
             {
@@ -143,7 +143,7 @@ internal static class DrillRules
                     new PowerOnOrdered(host, v.Self, v.Run, $"{d.Operator} (drill)"));
             no.Say(
                 host.Value,
-                d.Joined > 0 ? $"{host} is being drilled: joined, not admitted yet" : $"{host} is being drilled: waiting for it to boot");
+                d.Joined > 0 ? $"{host} is being drilled: it is starting up" : $"{host} is being drilled: waiting for it to boot");
         }
         return null;
     }

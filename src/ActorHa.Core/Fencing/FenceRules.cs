@@ -32,7 +32,7 @@ internal static class FenceRules
                 : Decision.Record(
                     "dispute",
                     $"{v.Self} is alive: request {r.Number} of {r.Asker} stays open while a power-off command may still take effect; "
-                    + "no other is sent without a new challenge",
+                    + "no other is sent before it is asked again",
                     new FenceDisputed(r.Number, v.Self));
         }
         return Decision.Record(

@@ -40,7 +40,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         if (s.Maintenance is not null) return Alarm(AlarmKind.Maintenance, $"{host} is not powered off: maintenance is on");
         var awaitsCheckByHost = !v.IsHost && request.Reported is not null;
         if (!v.MayFence(s) || awaitsCheckByHost) return Waits($"{v.Self} leaves the fence of {host} to a host");
-        if (v.IsHost && !s.Host(v.Self).IsFit) return Waits($"{v.Self} cannot fence: it is not admitted, or has a fence pending");
+        if (v.IsHost && !s.Host(v.Self).IsFit) return Waits($"{v.Self} cannot fence: it may not run VMs yet, or is being fenced");
         if (!v.IsHost && LostMembers.WhyStillAsking(s, v) is { } asking) return asking;
         if (WatchdogProtection.IsAllOf(s.Config.Hosts[host]) && WatchdogProtection.WhyNot(s, host) is null)
             return Waits($"{host} has no fence device: its VMs wait for its watchdog");
@@ -81,16 +81,16 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     {
         if (IsExecutedByAnother) return Waits($"{host} is being fenced by {request.Executor}");
         if (!request.EverSwitched && v.SinceLearned(request.Index) < OurTurn)
-            return Waits($"{host} is challenged (request {request.Number}): not powered off yet");
+            return Waits($"{host} is asked whether it is alive (request {request.Number}): not powered off yet");
         if (HasPause) return Waits($"{host}: the last fencing attempt failed and will be retried");
         if (!HasSpoken) return null;
         if (_phase != FencePhase.Disputed)
             return v.SinceLearned(request.Challenged) < Challenge
-                ? Waits($"{host} is challenged again (request {request.Number}): not powered off yet")
+                ? Waits($"{host} is asked again whether it is alive (request {request.Number}): not powered off yet")
                 : null;
         // A member that has heard the host since its dispute may challenge it at once. Any other may be missing its heartbeats, and waits.
         if (v.HasSignOf(_peer, since: h.Spoke) || v.SinceLearned(h.Spoke) >= _timers.AgentGrace) return null;
-        return Waits($"{v.Self} receives no heartbeats from {host}, which reports that it is alive: not challenged again yet");
+        return Waits($"{v.Self} receives no heartbeats from {host}, which reports that it is alive: it is not asked again yet");
     }
 
     /// <summary>The next step when nothing prevents it: the power-off, or first a new challenge.</summary>

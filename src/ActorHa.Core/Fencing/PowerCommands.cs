@@ -62,7 +62,7 @@ internal static class PowerCommands
         if (h.IsClosed) return Decision.Refused($"{host} is being fenced already");
         if (FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(s, v.Peer(host).Verdict)) is { } brake) return Decision.Refused(brake);
         if (v.IsHost && !s.Host(v.Self).IsFit)
-            return Decision.NotHere($"{v.Self} is not admitted, or has a fence pending: run the command on another member");
+            return Decision.NotHere($"{v.Self} may not run VMs yet, or is being fenced: run the command on another member");
         return null;
     }
 

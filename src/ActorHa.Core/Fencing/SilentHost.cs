@@ -28,7 +28,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
     {
         if (v.IsHost && !s.Host(v.Self).IsFit)
             return Alarm(
-                AlarmKind.Brake, $"{host} is {_seems}; {v.Self} is not admitted, or has a fence pending, so it cannot request fencing");
+                AlarmKind.Brake, $"{host} is {_seems}; {v.Self} may not run VMs yet, or is being fenced, so it cannot request fencing");
         if (!v.IsHost && v.Now - Lived < _timers.SuspectAfter + _timers.TakeoverAfter)
             return Waits($"{host} is {_seems}: the surviving host comes first");
         if (LostHosts.NobodyToTakeOver(s, v, host))

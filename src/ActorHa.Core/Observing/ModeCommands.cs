@@ -95,7 +95,7 @@ public static class ModeCommands
         if (!s.Agents.ContainsKey(member)) return $"{member} has not joined yet";
         if (member != v.Self && !v.Peer(member).IsHeard) return $"{member} sends no heartbeats: start it, or its agent";
         if (!isHost) return null;
-        if (!s.Host(member).IsFit) return $"{member} is not admitted yet";
+        if (!s.Host(member).IsFit) return $"{member} may not run VMs yet";
         if (s.Observation!.IsGivingBack(member)) return $"{member} has not finished giving its VMs back";
         return ObservedHost.Of(s, member).ConfigNumber == s.ConfigNumber ? null : $"{member} has not said yet which VMs it runs";
     }

@@ -82,7 +82,7 @@ internal static class MemberRules
         var hasBeenAway = me.Joined.Number > 1;
         if (hasBeenAway && LostMembers.WhyStillAsking(s, v) is { } asking) return no.Add(asking);
         if (!SomebodyHearsUs(s, v, wellItself: false) && !IsLastMember(s))
-            return no.Say(v.Self.Value, $"{v.Self} has joined but is not admitted yet: no member has confirmed its heartbeats");
+            return no.Say(v.Self.Value, $"{v.Self} is starting up: no member has confirmed its heartbeats");
         return Decision.Record("admit", $"{v.Self} is admitted", new HostAdmitted(v.Self, me.Joined));
     }
 
@@ -97,7 +97,7 @@ internal static class MemberRules
         if (fences >= s.Config.Policies.MaxFences)
             return new(
                 host.Value,
-                $"{host} was fenced {fences} times: not admitted until released (actorha host release {host})",
+                $"{host} was fenced {fences} times: it gets no VMs until released (actorha host release {host})",
                 AlarmKind.Quarantine);
         if (Quiet(s, v, host)) return null;
         return new(

@@ -19,7 +19,7 @@ public sealed class DisputeTests
     public void A_host_that_may_not_refute_yet_reports_itself_alive_once_to_each_requester()
     {
         var woke = Switched().As(A);
-        woke.Decides().ThenBecause("applejack is alive: request e5 of rainbowdash stays open while a power-off command may still take effect; no other is sent without a new challenge").ThenRecords<FenceDisputed>(d => d.Host == A && d.Request == E(5));
+        woke.Decides().ThenBecause("applejack is alive: request e5 of rainbowdash stays open while a power-off command may still take effect; no other is sent before it is asked again").ThenRecords<FenceDisputed>(d => d.Host == A && d.Request == E(5));
         woke.And(Lives).Later(100).Decides().ThenNothing("a power-off command may still take effect: request e5 stays open");
         woke.And(Again).Decides().ThenRecords<FenceDisputed>();
         woke.And(Lives).Decides().ThenRecordsNo<FenceDisputed>();
@@ -54,7 +54,7 @@ public sealed class DisputeTests
         // Heard since, and silent again: it is asked at once.
         var c = Switched().And(Lives).Later(5).Sees(A, Verdict.Silent, 2);
         c.Decides().ThenBecause("applejack reported that it is alive, but is silent again: challenged again (request e5)").ThenRecords<FenceChallenged>(f => f.Host == A && f.Request == E(5)).ThenRecordsNo<FenceSwitching>();
-        c.And(Again).Later(0.3).Sees(A, Verdict.Silent, 2.3).Decides().ThenNothing("applejack is challenged again (request e5): not powered off yet");
+        c.And(Again).Later(0.3).Sees(A, Verdict.Silent, 2.3).Decides().ThenNothing("applejack is asked again whether it is alive (request e5): not powered off yet");
         c.Later(0.2).Decides().ThenBecause("applejack did not answer the new challenge of request e5: rainbowdash powers it off").ThenRecords<FenceSwitching>();
         // The next take-over asks no more, but after another answer.
         var taken = c.And(Switches(A, B, run: 2)).Later(60).Sees(A, Verdict.Silent, 62);
@@ -71,7 +71,7 @@ public sealed class DisputeTests
     public void A_member_that_has_not_heard_it_since_waits_before_another_request()
     {
         var deaf = Switched().And(Lives).Later(14.9).Sees(A, Verdict.Silent, 60);
-        deaf.Decides().ThenNothing("rainbowdash receives no heartbeats from applejack, which reports that it is alive: not challenged again yet");
+        deaf.Decides().ThenNothing("rainbowdash receives no heartbeats from applejack, which reports that it is alive: it is not asked again yet");
         deaf.Later(0.2).Decides().ThenRecords<FenceChallenged>();
         // Nobody is asked twice for one answer; the witness waits for its turn, and does the same.
         deaf.And(Again).Decides().ThenRecordsNo<FenceChallenged>();
@@ -110,7 +110,7 @@ public sealed class DisputeTests
     public void A_person_does_not_confirm_what_the_host_itself_has_denied()
     {
         var c = Switched().And(Lives).Later(179).Sees(A, Verdict.Silent, 200);
-        c.Commands(new ConfirmFence(A, "applejack", "operator")).ThenNothing("applejack reported in the journal 179 s ago that it is alive: refused within 180 s of that, unless it is challenged again and does not answer");
+        c.Commands(new ConfirmFence(A, "applejack", "operator")).ThenNothing("applejack reported in the journal 179 s ago that it is alive: refused within 180 s of that, unless it is asked again and does not answer");
         // Dead since: a living one would have taken its request back.
         c.Later(2).Sees(A, Verdict.Silent, 200).Commands(new ConfirmFence(A, "applejack", "operator")).ThenRecords<HostFenced>();
         Switched().And(Lives).And(Again).Later(60).Sees(A, Verdict.Silent, 200).Commands(new ConfirmFence(A, "applejack", "operator")).ThenRecords<HostFenced>();

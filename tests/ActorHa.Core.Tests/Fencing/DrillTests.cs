@@ -35,7 +35,7 @@ public sealed class DrillTests
         c.AndMine(new PowerOnOrdered(B, W, RunOf(W), Op));
         Assert.True(c.Orders().Fences[B].SwitchOn);
         c.AndMine(new PowerOnEnded(B, true, "reads on")).Decides().ThenNothing("waiting for it to boot");
-        c.Later(25).And(Joins(B, 2)).Decides().ThenNothing("joined, not admitted yet");
+        c.Later(25).And(Joins(B, 2)).Decides().ThenNothing("it is starting up");
         c.Later(1).And(Admits(B, 2));
         var told = c.Decides().ThenBecause("drill of rainbowdash: good: proven off after 0.50 s").ThenBecause("joined at 30.50 s, admitted at 31.50 s")
             .ThenBecause("settle = 200ms is too short, set it to 300ms").ThenRecords<DrillEnded>(e => e is { Grade: DrillGrade.Good, Settle: { } s } && s == Sec(0.3));
@@ -76,7 +76,7 @@ public sealed class DrillTests
     {
         Site().Commands(new DrillHost(A, Op)).ThenNothing("applejack owns lists, mail, monitor, tickets: a drill is for a host without VMs");
         Site().And(new VmStrayFound(Mail, B, I(1), RunOf(B), 7)).Commands(new DrillHost(B, Op)).ThenNothing("rainbowdash owns mail");
-        Site().Sees(B, Verdict.Silent).Commands(new DrillHost(B, Op)).ThenNothing("rainbowdash is not alive and admitted");
+        Site().Sees(B, Verdict.Silent).Commands(new DrillHost(B, Op)).ThenNothing("rainbowdash is not online and ready for VMs");
         Site().And(new FencingDisarmed(B, "wrong slot")).Commands(new DrillHost(B, Op)).ThenNothing("rainbowdash cannot be fenced");
         Site().And(new MaintenanceBegan(Op, null)).Commands(new DrillHost(B, Op)).ThenNothing("maintenance");
         Site().And(Joins(A, 2)).Commands(new DrillHost(B, Op)).ThenNothing("may not be fenced");
@@ -91,7 +91,7 @@ public sealed class DrillTests
         Case Off() => Began(out var a).And(new HostFenced(a.Request, B, I(1), Seen), new PowerOnOrdered(B, W, RunOf(W), Op), new PowerOnEnded(B, true, "")).Later(1201);
         Off().Decides().ThenBecause("drill of rainbowdash: failed: it did not join within 20 min");
         Off().As(A).Sees(B, Verdict.PoweredOff).Decides().ThenRecordsNo<DrillEnded>();
-        Off().And(Joins(B, 2)).Decides().ThenBecause("drill of rainbowdash: failed: it joined and was not admitted");
+        Off().And(Joins(B, 2)).Decides().ThenBecause("drill of rainbowdash: failed: it joined, but may not run VMs");
     }
 
     [Fact]

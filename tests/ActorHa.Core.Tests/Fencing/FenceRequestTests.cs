@@ -18,7 +18,7 @@ public sealed class FenceRequestTests
     public void The_challenge_has_its_time()
     {
         var c = TheSite().AndMine(Asks(A, B)).Sees(A, Verdict.Silent);
-        c.Later(0.39).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
+        c.Later(0.39).Decides().ThenNothing("applejack is asked whether it is alive (request e5): not powered off yet");
         c.Later(0.02).Decides().ThenBecause("applejack did not answer request e5").ThenRecords<FenceSwitching>(f => f.Run == RunOf(B));
     }
 
@@ -179,7 +179,7 @@ public sealed class FenceRequestTests
             if (life < 3) c.Later(5.1).As(A, life: life + 1).Decides().ThenRecords<HostAdmitted>();
             if (life < 3) c.And(Admits(A, life + 1));
         }
-        c.Later(5.1).As(A, life: 4).Decides().ThenNothing("was fenced 3 times: not admitted until released");
+        c.Later(5.1).As(A, life: 4).Decides().ThenNothing("was fenced 3 times: it gets no VMs until released");
         c.And(new HostReleased(A, "operator")).Decides().ThenRecords<HostAdmitted>();
     }
 }

@@ -125,7 +125,7 @@ public sealed class FenceSwitchTests
 
     [Fact]
     public void A_member_that_is_not_admitted_does_not_execute_and_says_so() =>
-        TheSite().And(Asks(A, W), Joins(B, 2)).As(B, life: 2).Sees(A, Verdict.Silent, 100).Later(60).Decides().ThenNothing("rainbowdash cannot fence: it is not admitted, or has a fence pending");
+        TheSite().And(Asks(A, W), Joins(B, 2)).As(B, life: 2).Sees(A, Verdict.Silent, 100).Later(60).Decides().ThenNothing("rainbowdash cannot fence: it may not run VMs yet, or is being fenced");
 
     [Fact]
     public void An_unarmed_host_waits_and_is_an_alarm() =>

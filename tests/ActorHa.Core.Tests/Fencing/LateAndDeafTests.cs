@@ -165,7 +165,7 @@ public sealed class LateAndDeafTests
     public void Where_the_agent_was_down_before_others_are_given_time_to_learn_of_it()
     {
         var asked = TheSite().AndMine(Asks(A, B));
-        Answering(asked.Later(3.3), A, 5, Verdict.Silent).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
+        Answering(asked.Later(3.3), A, 5, Verdict.Silent).Decides().ThenNothing("applejack is asked whether it is alive (request e5): not powered off yet");
         Answering(asked.Later(0.2), A, 5, Verdict.Silent).Decides().ThenRecords<FenceSwitching>();
         TheSite().AndMine(Asks(A, B)).Later(0.5).Sees(A, Verdict.Silent).Decides().ThenRecords<FenceSwitching>();
     }
@@ -175,8 +175,8 @@ public sealed class LateAndDeafTests
     public void A_member_that_heard_nobody_since_it_last_heard_a_host_gives_others_that_time_as_well()
     {
         var asked = TheSite().AndMine(Asks(A, B)).Later(3.3).Sees(A, Verdict.Silent, 20);
-        asked.Sees(v => v with { HearsSince = null }).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
-        asked.Sees(v => v with { HearsSince = v.Now - Sec(19) }).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
+        asked.Sees(v => v with { HearsSince = null }).Decides().ThenNothing("applejack is asked whether it is alive (request e5): not powered off yet");
+        asked.Sees(v => v with { HearsSince = v.Now - Sec(19) }).Decides().ThenNothing("applejack is asked whether it is alive (request e5): not powered off yet");
         // That host was the first that it heard, and somebody is heard since.
         asked.Sees(v => v with { HearsSince = v.Now - Sec(20) }).Decides().ThenRecords<FenceSwitching>();
         asked.Later(0.2).Sees(v => v with { HearsSince = null }).Decides().ThenRecords<FenceSwitching>();
@@ -217,7 +217,7 @@ public sealed class LateAndDeafTests
     public void A_member_that_hears_nobody_gives_a_lost_agent_its_grace_from_the_request()
     {
         var asked = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).AndMine(Asks(A, B)).Sees(v => v with { HearsSince = null });
-        Answering(asked.Later(14).Sees(W, Verdict.AgentSilent, 60), A, 0.1).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
+        Answering(asked.Later(14).Sees(W, Verdict.AgentSilent, 60), A, 0.1).Decides().ThenNothing("applejack is asked whether it is alive (request e5): not powered off yet");
         Answering(asked.Later(1.1).Sees(W, Verdict.AgentSilent, 60), A, 0.1).Decides().ThenRecords<FenceSwitching>();
         // It hears another member, so the grace was over before its request.
         var heard = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).AndMine(Asks(A, B)).Later(0.5);
@@ -229,7 +229,7 @@ public sealed class LateAndDeafTests
     public void A_member_that_heard_nobody_a_moment_ago_gives_a_lost_agent_its_grace_from_the_request_as_well()
     {
         var asked = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).AndMine(Asks(A, B)).Later(10);
-        Answering(asked.Sees(v => v with { HearsSince = v.Now - Sec(14.9) }), A, 0.1).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
+        Answering(asked.Sees(v => v with { HearsSince = v.Now - Sec(14.9) }), A, 0.1).Decides().ThenNothing("applejack is asked whether it is alive (request e5): not powered off yet");
         Answering(asked.Sees(v => v with { HearsSince = v.Now - Sec(15.1) }), A, 0.1).Decides().ThenRecords<FenceSwitching>();
         // Silence of all its processes is no matter of grace.
         asked.Sees(v => v with { HearsSince = v.Now }).Sees(A, Verdict.Silent).Decides().ThenRecords<FenceSwitching>();

@@ -85,7 +85,7 @@ public sealed class PowerRuleTests
     public void A_quarantine_ends_by_a_whole_window_of_health()
     {
         var c = TheSite(b => b.Policies = b.Policies with { MaxFences = 1 }).And(Asks(A, B), Fenced(A), Joins(A, 2)).As(A, life: 2).Sees(v => v with { Started = v.Now });
-        c.Decides().ThenNothing("applejack was fenced 1 times: not admitted until released");
+        c.Decides().ThenNothing("applejack was fenced 1 times: it gets no VMs until released");
         c.Later(3601).As(A, life: 2).Sees(v => v with { Well = false }).Decides().ThenRecordsNo<HostReleased>();
         c.Sees(v => v with { Well = true, Peers = v.Peers.Clear() }).Decides().ThenRecordsNo<HostReleased>();
         c.As(A, life: 2).Decides().ThenRecords<HostReleased>(r => r.By == "time");

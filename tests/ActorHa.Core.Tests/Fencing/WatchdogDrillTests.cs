@@ -20,7 +20,7 @@ public sealed class WatchdogDrillTests
         c.Settle();
         c.Later(60).Decides().ThenNothing("waiting for it to be reset, and to boot");
         Assert.NotNull(WatchdogProtection.WhyNot(c.State, B));
-        c.And(Joins(B, 2)).Decides().ThenNothing("joined, not admitted yet");
+        c.And(Joins(B, 2)).Decides().ThenNothing("it is starting up");
         c.And(Admits(B, 2)).Decides().ThenBecause("good: reset after 9.9 s of at most 11.1 s, so a failover by its watchdog takes 38 s");
         c.Settle();
         Assert.Null(WatchdogProtection.WhyNot(c.State, B));

@@ -127,7 +127,7 @@ public sealed class WatchdogRuleTests
     [Fact]
     public void A_boot_that_never_promised_is_never_proven_off_by_time()
     {
-        ThatSeesAgain(Silent(promised: false).Later(1000)).Decides().ThenRecordsNo<HostFenced>().ThenNothing("applejack cannot be fenced by its watchdog: it was not armed in i1");
+        ThatSeesAgain(Silent(promised: false).Later(1000)).Decides().ThenRecordsNo<HostFenced>().ThenNothing("applejack cannot be fenced by its watchdog: it was not armed in its last boot");
         Assert.Contains("that was not armed", Breach(Silent(promised: false).State, new HostFenced(E(5), A, I(1), new("watchdog", []))), StringComparison.Ordinal);
     }
 
@@ -275,7 +275,7 @@ public sealed class WatchdogRuleTests
         var c = Silent();
         ThatSeesAgain(c.Later(1)).Decides().ThenSays("applejack is reset by its watchdog within 36.4 s of request e5: waiting", alarm: false);
         ThatSeesAgain(Silent(two: true).Later(1000)).Decides().ThenSays("the device has not proven it off", alarm: true);
-        ThatSeesAgain(Silent().And(Joins(B, 2)).As(B, life: 2).Later(1000)).Decides().ThenSays("rainbowdash is not admitted, or has a fence pending, so it cannot declare applejack fenced", alarm: false);
+        ThatSeesAgain(Silent().And(Joins(B, 2)).As(B, life: 2).Later(1000)).Decides().ThenSays("rainbowdash may not run VMs yet, or is being fenced, so it cannot declare applejack fenced", alarm: false);
     }
 
     private static string? Breach(ClusterState s, Event e) =>

@@ -269,7 +269,7 @@ public sealed partial class KernelRules
         foreach (var h in more) c.And(Joins(h), Admits(h));
         c.And(Asks(B, more[0])).As(B).Sees(A, Verdict.PoweredOff).Sees(v => v with { Well = false });
         Assert.Null(FenceBrake.WhyNot(c.State, A));
-        c.Decides().ThenNothing("rainbowdash is not admitted, or has a fence pending, so it cannot request fencing");
+        c.Decides().ThenNothing("rainbowdash may not run VMs yet, or is being fenced, so it cannot request fencing");
     }
 
     [Fact]
@@ -359,7 +359,7 @@ public sealed partial class KernelRules
     public void Rule_10_joined_is_not_admitted_before_somebody_hears_it()
     {
         var c = TheSite().And(Joins(A, 2)).And(new AgentStarted(A, RunOf(A), "1")).As(A, life: 2);
-        c.Sees(B, Verdict.Silent, 60).Sees(W, Verdict.Silent, 60).Decides().ThenNothing("not admitted yet: no member has confirmed its heartbeats");
+        c.Sees(B, Verdict.Silent, 60).Sees(W, Verdict.Silent, 60).Decides().ThenNothing("is starting up: no member has confirmed its heartbeats");
         c.Sees(W, Verdict.Alive).Decides().ThenRecords<HostAdmitted>();
     }
 

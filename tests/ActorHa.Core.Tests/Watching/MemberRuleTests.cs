@@ -33,7 +33,7 @@ public sealed class MemberRuleTests
     {
         Joined().Sees(v => Hears(v, 1.9)).Decides().ThenRecords<HostAdmitted>(h => h.Host == A && h.Incarnation == I(2));
         Joined().Sees(v => Hears(v, 1.9, Verdict.Degraded, direct: false)).Decides().ThenRecords<HostAdmitted>();
-        Joined().Sees(v => Hears(v, 2)).Decides().ThenNothing("not admitted yet: no member has confirmed its heartbeats");
+        Joined().Sees(v => Hears(v, 2)).Decides().ThenNothing("is starting up: no member has confirmed its heartbeats");
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class MemberRuleTests
         TheSite().And(Asks(A, B), Switches(A, B), Joins(A, 2)).And(new AgentStarted(A, RunOf(A), "1")).As(A, life: 2).Decides().ThenNothing("gets no VMs yet: an earlier power-off command could still take effect", alarm: true);
         Joined().And(new FenceRequested(E(9), A, I(2), B, "operator")).Decides().ThenNothing("applejack has a fence pending: request e9");
         TheSite(b => b.Policies = b.Policies with { MaxFences = 1 }).And(Asks(A, B), Fenced(A), Joins(A, 2), new AgentStarted(A, RunOf(A), "1")).As(A, life: 2)
-            .Decides().ThenNothing("applejack was fenced 1 times: not admitted until released", alarm: true);
+            .Decides().ThenNothing("applejack was fenced 1 times: it gets no VMs until released", alarm: true);
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class MemberRuleTests
             back.As(member).Settle();
             back.Decides().ThenSays("applejack has rejoined but gets no VMs yet: an earlier power-off command could still take effect", alarm: true);
         }
-        back.And(Admits(A, 2)).Decides().ThenSaysNo("gets no VMs yet").ThenSaysNo("not admitted yet");
+        back.And(Admits(A, 2)).Decides().ThenSaysNo("gets no VMs yet").ThenSaysNo("is starting up");
     }
 
     [Fact]

@@ -131,7 +131,7 @@ internal static class WatchdogDrillRules
         if (drill is not { Timer: { } timer, SilentAfter: { } after }) return Abort(host, "it has rebooted, but the time was not measured");
         // So that the other host can be drilled as soon as the command has returned.
         if (!h.IsFit && v.SinceLearned(drill.Index) <= DrillRules.Patience)
-            return no.Say(host.Value, $"{host} is in a watchdog drill: joined, not admitted yet");
+            return no.Say(host.Value, $"{host} is in a watchdog drill: it is starting up");
         var ended = new WatchdogDrillEnded(host, WatchdogDrillOutcome.Passed);
         var worth = WatchdogProtection.WhyNotProven(s.Evolve([ended], s.Index + 1), host) is { } why
             ? $"but its watchdog cannot fence it reliably: {why}"

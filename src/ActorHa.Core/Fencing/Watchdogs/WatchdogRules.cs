@@ -148,7 +148,7 @@ internal static class WatchdogRules
             var forWhom = NeedsTwo(s, host)
                 ? $"; without that second proof its VMs wait for an operator (actorha fence confirm {host})"
                 : "";
-            return Alarm(AlarmKind.Watchdog, $"{host} cannot be fenced by its watchdog: it was not armed in {r.Incarnation}{forWhom}");
+            return Alarm(AlarmKind.Watchdog, $"{host} cannot be fenced by its watchdog: it was not armed in its last boot{forWhom}");
         }
         if (WatchdogProtection.WhyNoProof(s, host) is { } why)
             return Alarm(
@@ -157,7 +157,7 @@ internal static class WatchdogRules
                 + $"its VMs wait for a fence device, or for an operator (actorha fence confirm {host})");
         if (s.Maintenance is not null)
             return Alarm(AlarmKind.Maintenance, $"{host}: its watchdog does not count as proof during maintenance");
-        if (!s.Host(v.Self).IsFit) return Waits($"{v.Self} is not admitted, or has a fence pending, so it cannot declare {host} fenced");
+        if (!s.Host(v.Self).IsFit) return Waits($"{v.Self} may not run VMs yet, or is being fenced, so it cannot declare {host} fenced");
         var wait = WatchdogTiming.Wait(promise.FeedFor, promise.Timeout);
         if (v.SinceLearned(Math.Max(r.Index, promise.Index)) < wait)
             return Waits($"{host} is reset by its watchdog within {wait.TotalSeconds:0.#} s of request {r.Number}: waiting");
