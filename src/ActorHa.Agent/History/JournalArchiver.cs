@@ -30,6 +30,7 @@ public sealed class JournalArchiver(
 {
     private const string ClusterNote = "cluster";
     private const int MaxWaits = 5;
+    private readonly Lock _waking = new();
     private readonly SemaphoreSlim _woken = new(0, 1);
     private readonly HistoryTable _history = new(database);
     private JournalFollower? _follower;
@@ -42,10 +43,14 @@ public sealed class JournalArchiver(
     /// <summary>Told the position up to which the database holds the journal; 0 while that is not known.</summary>
     public Action<long> OnArchived { get; init; } = _ => { };
 
-    /// <summary>Signals new entries, without blocking. Only the decision loop may call it.</summary>
+    /// <summary>Signals new entries, without waiting for the database.</summary>
     public void Wake()
     {
-        if (_woken.CurrentCount == 0) _woken.Release();
+        // The decision loop and the archiver itself both call this, and a second release would throw.
+        lock (_waking)
+        {
+            if (_woken.CurrentCount == 0) _woken.Release();
+        }
     }
 
     /// <summary>Runs until cancelled. Every failure is reported and retried.</summary>
