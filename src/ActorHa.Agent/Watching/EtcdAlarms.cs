@@ -20,8 +20,9 @@ public static class EtcdAlarms
     /// <summary>Why etcd has little room left; empty = it has enough, or nobody knows.</summary>
     public static string WhyNearlyFull(IReadOnlyDictionary<MemberName, StoreFigures> members)
     {
+        if (members.Count == 0) return "";
         var (member, store) = members.OrderBy(m => m.Key).MaxBy(m => Part(m.Value));
-        return store is null || Part(store) < NearlyFull ? "" : SayPart(member, store);
+        return Part(store) < NearlyFull ? "" : SayPart(member, store);
     }
 
     /// <summary>The alarms that follow from these figures.</summary>

@@ -188,6 +188,7 @@ internal sealed class JournalReader(DecisionContext context, AppliedJournal jour
     /// <summary>Names a member with a newer version, which explains an unreadable entry, and says what to do.</summary>
     private string UpgradeAdvice()
     {
+        if (journal.State.Agents.IsEmpty) return "";
         var (member, run) = journal.State.Agents.MaxBy(agent => agent.Value.Version);
         var own = context.View.Run.Version;
         return run.Version > own ? $"; {member} runs version {run.Version}, {context.View.Self} runs {own}: upgrade it" : "";

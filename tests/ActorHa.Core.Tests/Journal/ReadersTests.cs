@@ -175,4 +175,18 @@ public sealed class ReadersTests
         bench.Hear(new TailRead(bench.Journal.Head with { Index = 3 }, [new RawEntry(3, later)]));
         Assert.EndsWith($"; rainbowdash runs version 7.1.0, witness runs {Readers.Today}: upgrade it", bench.Mind.ReadOnly);
     }
+
+    [Fact]
+    public void An_entry_of_a_newer_version_before_any_agents_start_makes_a_member_read_only()
+    {
+        var bench = EngineBench.Loaded(W);
+        var entry = bench.Journal.Entry(B, new VmSteady(Mail, E(1)));
+        var text = Encoding.UTF8.GetString(JournalCodec.Encode(entry));
+        var later = Encoding.UTF8.GetBytes(text.Replace("VmSteady", "VmSang", StringComparison.Ordinal));
+        Assert.Empty(bench.Mind.State.Agents);
+
+        bench.Hear(new TailRead(bench.Journal.Head with { Index = entry.Index }, [new RawEntry(entry.Index, later)]));
+
+        Assert.Contains("VmSang", bench.Mind.ReadOnly);
+    }
 }
