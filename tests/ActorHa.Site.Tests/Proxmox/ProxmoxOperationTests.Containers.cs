@@ -83,7 +83,10 @@ public sealed partial class ProxmoxOperationTests
         Assert.Equal(run, await WritesAsync(A));
         // Proxmox takes it for stopped, and would start a second one.
         await DoAsync(A, "pct", "migrate", Wiki, B);
-        Assert.Contains($"wiki is on {A}", (await Site.RunAsync(B, "pct", "start", Wiki)).Said);
+        // The reason depends on whether the hosts have finished their search after that migration.
+        var refused = await Site.RunAsync(B, "pct", "start", Wiki);
+        Assert.NotEqual(0, refused.Code);
+        Assert.Matches($"does not let wiki start here: wiki (is on {A}|is busy with a migration|waits for .* search)", refused.Said);
         await DoAsync(B, "pct", "migrate", Wiki, A);
         Assert.Equal(run, await WritesAsync(A));
         Assert.Contains("it is a container", await ActorhaAsync("witness", "vm move --live wiki 2>&1 || true"));
