@@ -60,7 +60,7 @@ start:  cld
         mov ax, POWER_BUTTON
         out dx, ax
 
-tick:   inc dword ptr [counter]
+tick:   call count
         mov eax, [counter]
         mov di, [counter_at]
         call append_number
@@ -197,7 +197,9 @@ key_epoch:      .asciz "ah.epoch="
 key_slow:       .asciz "ah.slow"
 key_no_acpi:    .asciz "acpi=off"
 
-# What changes is on a page of its own: QEMU checks its translated code whenever that code's page is written to.
+# What changes is on a page with only one routine, because QEMU checks a page's translated code at each write to that page.
+# Without any code there, QEMU 7.2's emulator can miss the last writes in a live migration. The target would then repeat numbers of its
+# source, and the referee would report that the guest ran twice.
                 .org 0x1000
 line:           .skip 512
 packet:         .word 16, 1, line, 0    # size, blocks, buffer; then the block's number
@@ -207,4 +209,7 @@ areas:          .long 0
 counter_at:     .word 0
 ticks:          .byte 1                 # timer ticks between two lines
 geometry:       .word 26
+                .org 0x1300
+count:          inc dword ptr [counter]
+                ret
                 .org 0x1600             # QEMU wants something to load behind the real-mode code
