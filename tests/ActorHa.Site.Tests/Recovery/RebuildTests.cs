@@ -24,6 +24,8 @@ public sealed class RebuildTests(ITestOutputHelper output) : InstalledSiteTests(
         await BothRunAsync();
 
         await Terminal.RunAsync("applejack", "maintenance on");
+        await MakeEtcdIgnoreItsStopAsync("rainbowdash");
+        await MakeEtcdIgnoreItsStopAsync("witness");
         foreach (var (index, member) in Members.Index()) await ReaddressAsync(member, 31 + index);
         foreach (var member in Members)
         {
@@ -60,6 +62,14 @@ public sealed class RebuildTests(ITestOutputHelper output) : InstalledSiteTests(
         await RebuildAsync("applejack", Members);
         await Terminal.RunAsync("applejack", "unprotect --yes");
         Assert.Equal("mail", await AutostartAsync("applejack") + await AutostartAsync("rainbowdash"));
+    }
+
+    /// <summary>An etcd that has lost its address sometimes hangs in its stop. With a signal that it ignores, it always does.</summary>
+    private async Task MakeEtcdIgnoreItsStopAsync(string member)
+    {
+        const string DropIns = "/run/systemd/system/actorha-etcd.service.d";
+        await Terminal.ShellAsync(member, $@"mkdir -p {DropIns} && printf '[Service]\nKillSignal=SIGWINCH\n' >{DropIns}/stop.conf");
+        await Terminal.ExecuteAsync(member, "systemctl daemon-reload");
     }
 
     /// <summary>mail runs on applejack with autostart, wiki on rainbowdash without it, and old is stopped. Then a backup is made.</summary>
