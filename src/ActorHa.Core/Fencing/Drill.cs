@@ -127,7 +127,10 @@ internal static class DrillRules
             if (d.Fault.Length > 0) return End(host, DrillGrade.Failed, d.Fault, null);
             if (d.Admitted > 0 && d.Executor == v.Self) return Passed(s, v, host, d);
             if (v.SinceLearned(d.Index) > Patience + (d.Executor == v.Self ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter))
-                return End(host, DrillGrade.Failed, d.Joined > 0 ? "it joined, but may not run VMs" : $"it did not join within {Patience.TotalMinutes:0} min", null);
+            {
+                var failure = d.Joined > 0 ? "it joined, but may not run VMs" : $"it did not join within {Patience.TotalMinutes:0} min";
+                return End(host, DrillGrade.Failed, failure, null);
+            }
             if (d.Executor != v.Self) continue;
             if (!h.IsLiving && d.On == 0 && PendingPowerOff.MayCome(s, v, host))
             {
