@@ -12,6 +12,7 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
 {
     private const long Quota = 8 << 20;
     private const int Large = 100_000;
+    private const string Compact = "compact --physical $(etcdctl endpoint status -w json | grep -o '\"revision\":[0-9]*' | cut -d: -f2)";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     [NeedsFact("etcd etcdctl")]
@@ -55,10 +56,29 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
             "its full database stops all");
         await using var its = new EtcdMetrics(cluster.Endpoint(0), null);
         await Eventually.TrueAsync(() => its.Now is not null, "figures of its own");
-        var keeper = new EtcdSpaceReclaimer(own, its, output.WriteLine);
-        await keeper.LookAsync(default);
-        await Eventually.TrueAsync(() => TakesAsync(there), "writes with the host that came back", 10);
+        await ReclaimAsync([new EtcdSpaceReclaimer(own, its, output.WriteLine)], there);
         await JournalStoreContract.Committed(store, head, "written with all");
+    }
+
+    /// <summary>A host that returns can defragment its database before its etcd has applied the others' compaction.</summary>
+    [NeedsFact("etcd etcdctl")]
+    public async Task A_defragmentation_that_came_before_the_compaction_is_repeated()
+    {
+        await using var cluster = await EtcdCluster.StartAsync(extra: $"--quota-backend-bytes={Quota}");
+        await using var first = new EtcdConnections(cluster.Options(EtcdCluster.Names[0]));
+        await using var second = new EtcdConnections(cluster.Options(EtcdCluster.Names[1]));
+        await using var third = new EtcdConnections(cluster.Options(EtcdCluster.Names[2]));
+        await using var figures = new EtcdMetrics(cluster.Endpoint(0), null);
+        await Eventually.TrueAsync(() => figures.Now is not null, "quota");
+        var reclaimers = new[] { first, second, third }.Select(c => new EtcdSpaceReclaimer(c, figures, output.WriteLine)).ToArray();
+        var store = new EtcdJournalStore(first, "test");
+        await FillAsync(store);
+        foreach (var reclaimer in reclaimers) await reclaimer.LookAsync(default);
+        await FillAsync(store);
+
+        Etcdctl(cluster.Endpoint(0), Compact);
+
+        await ReclaimAsync(reclaimers, store);
     }
 
     /// <summary>Else they are read once a minute: both waits together are shorter.</summary>
@@ -74,10 +94,27 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
         await FillAsync(new EtcdJournalStore(members, "test"));
         await Eventually.TrueAsync(() => Others() >= Quota * 0.8, "word of the full database", 30);
 
-        var ctl = $"export ETCDCTL_API=3 ETCDCTL_COMMAND_TIMEOUT=1m ETCDCTL_ENDPOINTS={cluster.Endpoint(1).Address.Authority}\n";
-        var revision = "$(etcdctl endpoint status -w json | grep -o '\"revision\":[0-9]*' | cut -d: -f2)";
-        Programs.Run("sh", "-c", $"{ctl}etcdctl compact --physical {revision} && etcdctl defrag");
+        Etcdctl(cluster.Endpoint(1), Compact);
+        Etcdctl(cluster.Endpoint(1), "defrag");
         await Eventually.TrueAsync(() => Others() < Quota / 2, "word of the room", 20);
+    }
+
+    private static void Etcdctl(EtcdEndpoint member, string arguments) => Programs.Run(
+        "sh", "-c", $"export ETCDCTL_API=3 ETCDCTL_COMMAND_TIMEOUT=1m ETCDCTL_ENDPOINTS={member.Address.Authority}\netcdctl {arguments}");
+
+    /// <summary>Lets the reclaimers work until etcd has taken an eighth of its quota without a refusal.</summary>
+    private static Task ReclaimAsync(EtcdSpaceReclaimer[] reclaimers, EtcdJournalStore store)
+    {
+        var written = 0;
+        return Eventually.TrueAsync(HasRoomAsync, "room for writes", 120);
+
+        async Task<bool> HasRoomAsync()
+        {
+            foreach (var reclaimer in reclaimers) await reclaimer.LookAsync(default);
+            var pulse = await store.PulseAsync(new MemberName("spike"), new byte[Large], Patience, default);
+            written = pulse.Accepted ? written + Large : 0;
+            return written >= Quota / 8;
+        }
     }
 
     private static async Task<bool> TakesAsync(EtcdJournalStore store) =>

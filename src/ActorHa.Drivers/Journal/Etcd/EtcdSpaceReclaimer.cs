@@ -28,9 +28,13 @@ public sealed class EtcdSpaceReclaimer(EtcdConnections members, EtcdMetrics metr
     /// <summary>The timeout of a defragmentation, long enough for a gigabyte on a memory card.</summary>
     private static readonly TimeSpan DefragmentLimit = TimeSpan.FromMinutes(5);
 
-    /// <summary>The minimum time between defragmentations. If one has not freed enough, an immediate second one will not either.</summary>
-    private static readonly TimeSpan DefragmentPause = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(10);
 
+    /// <summary>
+    /// The time between two defragmentations. It begins short, because the first one may come before this member has finished a compaction.
+    /// It doubles, because a database that is really full gains nothing and cannot be read meanwhile.
+    /// </summary>
+    private TimeSpan _pause;
     private long? _defragmented;
 
     /// <summary>Checks periodically while writes are refused, until cancelled.</summary>
@@ -73,11 +77,23 @@ public sealed class EtcdSpaceReclaimer(EtcdConnections members, EtcdMetrics metr
 
     private async Task<StatusResponse> MakeRoomAsync(StatusResponse before, CancellationToken cancel)
     {
-        if (_defragmented is { } at && Stopwatch.GetElapsedTime(at) < DefragmentPause) return before;
+        var sinceLast = _defragmented is { } at ? Stopwatch.GetElapsedTime(at) : TimeSpan.MaxValue;
+        if (sinceLast < _pause) return before;
         var newest = await NewestAsync(cancel);
         if (newest > before.RaftAppliedIndex + MaxLag) return before;
-        _defragmented = Stopwatch.GetTimestamp();
-        await members.CallAsync(0, EtcdMethods.Defragment, DefragmentLimit, cancel);
+
+        var isRepeated = sinceLast < 2 * LongestPause;
+        _pause = isRepeated ? 2 * _pause : Every;
+        if (_pause > LongestPause) _pause = LongestPause;
+        try
+        {
+            await members.CallAsync(0, EtcdMethods.Defragment, DefragmentLimit, cancel);
+        }
+        finally
+        {
+            _defragmented = Stopwatch.GetTimestamp();
+        }
+
         return await members.CallAsync(0, EtcdMethods.Status, CallTimeout, cancel);
     }
 
