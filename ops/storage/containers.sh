@@ -72,6 +72,7 @@ lxc_vm() { printf 'driver = proxmox-lxc, definition = %s' "${container[$1]}"; }
 
 writes_on() { [ "$(tail -n 1 "$outside/out/$1" | cut -d ' ' -f 1)" = "$2" ]; }
 says() { sleep 1; run_on witness "actorha $1" </dev/null | grep -E "$2"; }
+history_has() { says 'history --limit all' "$1"; }
 
 # first_write KIND HOST SINCE
 first_write() {
@@ -144,12 +145,12 @@ judge_volume() {
 container_trials() {
   local kind clients
   step "without clear-mmp"
-  for kind in nfs lvm; do await "the delay of $kind" says history "failover of $kind .*multi-mount"; done
-  await "the NFS client of uefi" says history 'uefi has 1 storage client'
+  for kind in nfs lvm; do await "the delay of $kind" history_has "failover of $kind .*multi-mount"; done
+  await "the NFS client of uefi" history_has 'uefi has 1 storage client'
   pull_under_containers
   step "with clear-mmp"
   on witness '{ actorha config show; echo cluster.policies.clear-mmp = yes; } >new.conf; actorha config apply new.conf --yes'
-  for clients in 'nfs has 2' 'lvm has 1'; do await "the clients" says history "$clients storage client"; done
+  for clients in 'nfs has 2' 'lvm has 1'; do await "the clients" history_has "$clients storage client"; done
   pull_under_containers
   on rainbowdash 'test "$(journalctl -u actorha-agent | grep -c "was evicted from [a-z]*:")" = 2'
   start_plainly

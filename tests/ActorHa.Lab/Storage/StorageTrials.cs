@@ -103,10 +103,10 @@ internal sealed class StorageTrials(StorageLab lab)
         await lab.OnAsync("witness", $"{{ actorha config show; echo '{vm}'; }} >local.conf; actorha config apply --yes local.conf");
         await lab.AwaitAlarmAsync("another disk of the same name");
         var home = await lab.HostOfAsync("local");
-        await lab.ActorHaAsync("vm move --offline local");
-        await lab.AwaitAsync(
-            "its refusal", async () => (await lab.HistoryAsync()).Exists(entry => entry.Because.Contains("--use-copy-on")));
-        await lab.AwaitAsync("its return", async () =>
-            (await lab.AskAsync<StatusDto>("status")).Vms.Any(one => one is { Name: "local", State: VmState.Active } && one.Host == home));
+        await lab.AwaitAsync("its start", async () => (await lab.VmAsync("local")).State == VmState.Active);
+        var refusal = await lab.OnAsync("witness", $"! actorha vm move --offline local {Other(home)} 2>&1");
+        Expect(refusal.Contains("another disk of the same name", StringComparison.Ordinal), $"the refusal has another reason: {refusal}");
+        var after = await lab.VmAsync("local");
+        Expect(after.State == VmState.Active && after.Host == home, $"local no longer runs on {home}");
     }
 }
