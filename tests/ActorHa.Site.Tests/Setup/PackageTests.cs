@@ -99,6 +99,7 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
         {
             await AptAsync(member, $"install {Deb}");
             await _console.RunAsync(member, "init --adopt --yes");
+            await _console.ShellAsync(member, "! grep -rl /opt/actorha /etc/systemd/system");
             await _console.ShellAsync(member, "rm -r /opt/actorha /usr/bin/dotnet");
             await _site.AwaitReadyAsync(Say, Generous);
         }
