@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ActorHa.Core;
 using ActorHa.Drivers.Journal.Etcd;
 using ActorHa.Ports;
@@ -11,7 +12,7 @@ namespace ActorHa.Drivers.Tests.Journal;
 public sealed class EtcdSpaceTests(ITestOutputHelper output)
 {
     private const long Quota = 8 << 20;
-    private const int Large = 100_000;
+    private const int Large = 100_000, Largest = 1_400_000;
     private const string Compact = "compact --physical $(etcdctl endpoint status -w json | grep -o '\"revision\":[0-9]*' | cut -d: -f2)";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
@@ -31,6 +32,8 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
             Assert.Equal(Quota, figures.Now!.Quota);
             Assert.InRange(figures.Now.Bytes, Quota * 0.8, Quota * 1.5);
         }
+        // The file grows only when etcd commits its batch of writes.
+        await Eventually.TrueAsync(() => FileSizeOf(cluster.Endpoint(0)) + Largest > Quota, "full file on the member that will be away");
         cluster.KillMember(away);
 
         // As the page says; what compacts is the revision that the page's own words find.
@@ -51,8 +54,11 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
         cluster.Restart(away);
         await using var own = new EtcdConnections(cluster.Options(away));
         var there = new EtcdJournalStore(own, "test");
+        // Only the returning member is asked. The others would accept these writes while it starts, and become full again.
+        await using var alone = new EtcdConnections(new EtcdOptions { Members = [cluster.Endpoint(0)] });
+        var returned = new EtcdJournalStore(alone, "test");
         await Eventually.TrueAsync(
-            async () => (await there.PulseAsync(away, new byte[Large], Patience, default)).Full,
+            async () => (await returned.PulseAsync(away, new byte[Largest], Patience, default)).Full,
             "its full database stops all");
         await using var its = new EtcdMetrics(cluster.Endpoint(0), null);
         await Eventually.TrueAsync(() => its.Now is not null, "figures of its own");
@@ -99,7 +105,10 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
         await Eventually.TrueAsync(() => Others() < Quota / 2, "word of the room", 20);
     }
 
-    private static void Etcdctl(EtcdEndpoint member, string arguments) => Programs.Run(
+    private static long FileSizeOf(EtcdEndpoint member) =>
+        (long)JsonNode.Parse(Etcdctl(member, "endpoint status -w json"))![0]!["Status"]!["dbSize"]!;
+
+    private static string Etcdctl(EtcdEndpoint member, string arguments) => Programs.Run(
         "sh", "-c", $"export ETCDCTL_API=3 ETCDCTL_COMMAND_TIMEOUT=1m ETCDCTL_ENDPOINTS={member.Address.Authority}\netcdctl {arguments}");
 
     /// <summary>Lets the reclaimers work until etcd has taken an eighth of its quota without a refusal.</summary>
