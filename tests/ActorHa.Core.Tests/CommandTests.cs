@@ -44,7 +44,8 @@ public sealed class CommandTests
         TheSite(b => b.Vms[Mail] = b.Vms[Mail] with { Hosts = [A] }).Commands(new MoveVm(Mail, B, Op)).ThenNothing("mail may not run on rainbowdash");
         TheSite().And(Asks(B, A)).Commands(new MoveVm(Mail, B, Op)).ThenNothing("rainbowdash may not run VMs yet, or is being fenced");
         TheSite(b => b.Vms[Mail] = b.Vms[Mail] with { MemoryMb = 300 }).Commands(new MoveVm(Mail, B, Op)).ThenNothing("mail needs 300 MiB, rainbowdash has 256");
-        TheSite().And(Asks(B, A)).Commands(new MoveVm(Mail, null, Op)).ThenNothing("no other host can take mail now");
+        TheSite().And(Asks(B, A)).Commands(new MoveVm(Mail, null, Op))
+            .ThenNothing("no other host can take mail now: rainbowdash may not run VMs yet, or is being fenced");
         TheSite().Commands(new MoveVm(Mail, null, Op)).ThenRecords<VmMoveOrdered>(m => m.Target == B);
     }
 
@@ -69,7 +70,7 @@ public sealed class CommandTests
         Case Beside(long size) => TheSite(b => b.Vms[Mail] = b.Vms[Mail] with { MemoryMb = size }).And(new VmReleased(Lists, E(2), false)).Runs(Lists, B, 5);
         Beside(160).Commands(new MoveVm(Mail, B, Op)).ThenRecords<VmMoveOrdered>();
         Beside(161).Commands(new MoveVm(Mail, B, Op)).ThenNothing("mail needs 161 MiB, rainbowdash has 160");
-        Beside(161).Commands(new MoveVm(Mail, null, Op)).ThenNothing("no other host can take mail now");
+        Beside(161).Commands(new MoveVm(Mail, null, Op)).ThenNothing("no other host can take mail now: mail needs 161 MiB, rainbowdash has 160");
     }
 
     [Fact]

@@ -15,7 +15,7 @@ internal static class MoveCommand
         if (c.Target is { } named && Eligibility.Of(Purpose.Target, s, null, c.Vm, named) is { } obstacle)
             return Decision.Refused(obstacle.Text);
         if ((c.Target ?? MoveTargets.Best(s, c.Vm, _ => true)) is not { } to)
-            return Decision.Refused($"no other host can take {c.Vm} now{(MoveTargets.WhyNone(s, c.Vm) is { } rule ? $": {rule}" : "")}");
+            return Decision.Refused(WhyNoTarget(s, c.Vm, from));
         var along = c.Target is null ? MoveTargets.Along(s, c.Vm) : MoveTargets.AlongTo(s, c.Vm, to);
         if ((MoveTargets.WhyNot(s, c.Vm, along, to) ?? WhyNotTogether(s, c, along)) is { } why) return Decision.Refused(why);
 
@@ -28,6 +28,19 @@ internal static class MoveCommand
             "vm move",
             $"{c.Operator} moves {c.Vm} from {from} to {to}{GroupMoves.Beside(along)}{waits}{offline}{MoveRules.RestartNote(s, all)}",
             [.. move, .. forced, .. FailbackRules.Keep(s, all, to)]);
+    }
+
+    /// <summary>The refusal of a move without a target, with the reason for each other host.</summary>
+    private static string WhyNoTarget(ClusterState s, VmName vm, MemberName from)
+    {
+        var along = MoveTargets.Along(s, vm);
+        var reasons = s.Config.Hosts.Keys
+            .Where(host => host != from)
+            .Select(host => Eligibility.Of(Purpose.Target, s, null, vm, host)?.Text ?? MoveTargets.WhyNot(s, vm, along, host))
+            .OfType<string>()
+            .ToList();
+        var refusal = $"no other host can take {vm} now";
+        return reasons.Count == 0 ? refusal : $"{refusal}: {string.Join("; ", reasons)}";
     }
 
     /// <summary>One VM that waited for its backup would leave the group split for as long as that takes.</summary>
