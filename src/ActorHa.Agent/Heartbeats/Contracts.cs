@@ -34,7 +34,7 @@ public interface IHeartbeatSink
 /// <param name="Key">The members' common secret.</param>
 /// <param name="Bind">Where we listen and send from; port 0 = a free one.</param>
 /// <param name="Interval">Time between two beats before the journal is read, at least 10 ms.</param>
-/// <param name="RaisePriority">Whether to ask the system for real-time priority.</param>
+/// <param name="RaisePriority">Whether to ask the system for a higher priority.</param>
 public sealed record HeartbeatOptions(
     MemberName Self, BootId Boot, AgentRun Run, string Cluster, ReadOnlyMemory<byte> Key, IPEndPoint Bind, TimeSpan Interval,
         bool RaisePriority = true);

@@ -68,6 +68,9 @@ public sealed class HeartbeatThread : IDisposable
     /// <summary>Called on the sending thread before each heartbeat. It must neither block nor allocate.</summary>
     public Func<bool> MaySend { get; init; } = () => true;
 
+    /// <summary>The number of processors that this process may use.</summary>
+    public int Processors { get; init; } = Environment.ProcessorCount;
+
     /// <summary>Whether <see cref="Start"/> has been called.</summary>
     internal bool IsStarted => _threads.Length > 0;
 
@@ -153,7 +156,7 @@ public sealed class HeartbeatThread : IDisposable
     private void SendLoop(in Beat first, SocketAddress[] addresses)
     {
         var priority = _options.RaisePriority
-            ? ThreadPriority.Raise()
+            ? ThreadPriority.RaiseSender(Processors)
             : new HeartbeatPriority(HeartbeatScheduling.Plain, "plain, as configured");
         _priority.TrySetResult(priority);
         HeartbeatLog.Started(_log, Local, priority);
@@ -245,7 +248,7 @@ public sealed class HeartbeatThread : IDisposable
 
     private void ReceiveLoop(HeartbeatSocket socket, string link, Func<bool> isClosed)
     {
-        if (_options.RaisePriority) ThreadPriority.Raise();
+        if (_options.RaisePriority) ThreadPriority.RaiseReceiver();
         var buffer = new byte[BeatCodec.MaxLength + 1]; // The extra byte reveals a datagram that is too long.
         while (!_stop.IsSet && !isClosed())
         {

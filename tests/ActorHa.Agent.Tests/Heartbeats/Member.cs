@@ -16,13 +16,13 @@ internal sealed class Member : IHeartbeatSource, IHeartbeatSink, IDisposable
     private readonly ConcurrentDictionary<string, (Beat Beat, Instant At)> _last = new();
     private long _before;
 
-    public Member(string name, long incarnation = 1, IPEndPoint? bind = null, byte[]? key = null)
+    public Member(string name, long incarnation = 1, IPEndPoint? bind = null, byte[]? key = null, int? processors = null)
     {
         Name = new MemberName(name);
         Incarnation = incarnation;
         var at = bind ?? new IPEndPoint(IPAddress.Loopback, 0);
         var options = new HeartbeatOptions(Name, Boot, new AgentRun("run"), "pony", key ?? Key, at, TimeSpan.FromMilliseconds(10));
-        Heart = new HeartbeatThread(options, this, this, Log);
+        Heart = new HeartbeatThread(options, this, this, Log) { Processors = processors ?? Environment.ProcessorCount };
     }
 
     public MemberName Name { get; }
