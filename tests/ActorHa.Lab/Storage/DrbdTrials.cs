@@ -51,7 +51,9 @@ internal sealed class DrbdTrials(StorageLab lab)
         await lab.RunAsync("off", old);
         // The guest counts from 1 again in the same epoch, and the old host's last writes are given up on purpose.
         lab.Referee.Forget(Vm);
-        await lab.OnAsync(chosen, "drbdadm primary --force vm; mkdir -p /run/actorha/vms/drbd");
+        // DRBD refuses even a forced promotion that begins before the Secondary has noticed the loss of its Primary.
+        await AwaitStateAsync(chosen, "connection:Connecting");
+        await lab.OnAsync(chosen, "drbdadm primary --force vm && mkdir -p /run/actorha/vms/drbd");
         await lab.OnAsync(chosen, $"echo {arguments} | base64 -d >by-hand; systemd-run -q xargs -0 -a /root/by-hand env");
         await lab.AwaitWritesAsync(Vm);
 
