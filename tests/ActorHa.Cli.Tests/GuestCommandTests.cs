@@ -80,6 +80,30 @@ public sealed class GuestCommandTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(3, false, "web is protected, and keeps running")]
+    [InlineData(int.MaxValue, false, "web is managed, but not protected: waits")]
+    [InlineData(3, true, "web is managed, but not protected: waits")]
+    public async Task Outside_observe_mode_an_added_guest_gets_a_moment_to_become_protected(int lateAnswers, bool observing, string report)
+    {
+        Vm("105", "web");
+        var added = Managed("web", "105");
+        var waiting = added with { Protection = GuestProtection.Unprotected, Reason = "waits for rainbowdash to look for it" };
+        agent.Answers["GET /status"] = Samples.Well with { Observing = observing };
+        agent.Answers["GET /guests"] = (Func<HttpContext, Task>)(c => c.Response.WriteAsJsonAsync(List(), ApiContract.Json));
+
+        var (code, text, _) = await Run.Plain(agent, "vm", "add", "web");
+
+        Assert.Equal(ExitCodes.Ok, code);
+        Assert.Contains(report, text);
+
+        GuestListDto List()
+        {
+            if (agent.Heard.All(heard => heard.Request != "POST /config/apply")) return new(guests);
+            return new([lateAnswers-- > 0 ? waiting : added]);
+        }
+    }
+
+    [Theory]
     [InlineData("lock: clone", "", "the lock clone")]
     [InlineData("memory: 99999", "", "could never start")]
     [InlineData("", "vm: 106\n", "ha-manager remove vm:106")]

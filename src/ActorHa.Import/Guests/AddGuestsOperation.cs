@@ -12,6 +12,7 @@ namespace ActorHa.Import;
 internal sealed class AddGuestsOperation(IOperatorSession session)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250), AdoptedWithin = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ProtectedWithin = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<ListedGuestDto, List<string>> _warnings = [];
     private bool _hasRefused;
@@ -114,7 +115,7 @@ internal sealed class AddGuestsOperation(IOperatorSession session)
             if (found.Count(vm => vm.MemoryMb > 0) == added.Count) break;
             await session.DelayAsync(Pause);
         }
-        foreach (var guest in (await session.GetGuestsAsync()).Where(guest => guest.Managed && added.ContainsKey(guest.Name)))
+        foreach (var guest in await AwaitProtectionAsync(added.ContainsKey))
         {
             var outcome = guest switch
             {
@@ -124,6 +125,19 @@ internal sealed class AddGuestsOperation(IOperatorSession session)
             };
             var before = added[guest.Name].Name == guest.Name ? "" : $" ({added[guest.Name].Name} in {guest.Driver})";
             session.Print(PlainText.Of($"{guest.Name}{before} {outcome}"));
+        }
+    }
+
+    /// <summary>Lists the added guests. Their own host may adopt them a moment before the others are ready to take them over.</summary>
+    private async Task<List<ListedGuestDto>> AwaitProtectionAsync(Func<string, bool> isAdded)
+    {
+        var limit = (await session.GetStatusAsync()).Observing ? TimeSpan.Zero : ProtectedWithin;
+        for (var waited = TimeSpan.Zero; ; waited += Pause)
+        {
+            var guests = (await session.GetGuestsAsync()).Where(guest => guest.Managed && isAdded(guest.Name)).ToList();
+            var anyUnprotected = guests.Any(guest => guest.Protection == GuestProtection.Unprotected);
+            if (!anyUnprotected || waited >= limit) return guests;
+            await session.DelayAsync(Pause);
         }
     }
 
