@@ -38,7 +38,7 @@ public static class LabBuilder
         var record = LabRecord.Of(site, paths);
         Directory.CreateDirectory(paths.Dir);
         if (fresh) Empty(paths, site);
-        site = LabCertificates.Give(site, paths);
+        site = LabCertificates.Give(site, paths, fresh);
         record.Write();
         try
         {

@@ -3,13 +3,15 @@ namespace ActorHa.Lab;
 /// <summary>The certificates of a lab's members, made by <c>ops/make-certificates</c> as a real site's are.</summary>
 public static class LabCertificates
 {
-    /// <summary>The site with certificates: its own, else new ones of the lab's authority, which a later start keeps.</summary>
-    public static SiteDescription Give(SiteDescription site, LabPaths paths)
+    /// <summary>The site with certificates: its own, else those of the lab's authority, which are kept until a fresh start.</summary>
+    public static SiteDescription Give(SiteDescription site, LabPaths paths, bool fresh)
     {
         if (site.Etcd.Plain || site.Etcd.Tls is not null) return site;
         // etcd has written down how it reaches its peers.
         if (IsPlain(site, paths)) return site with { Etcd = site.Etcd with { Plain = true } };
         var pki = Path.Combine(paths.Dir, "pki");
+        // An earlier lab in this folder may have had other addresses, or a CA of the other kind.
+        if ((fresh || site.HostsSign) && Directory.Exists(pki)) Directory.Delete(pki, recursive: true);
         Make(site, paths, pki);
         return site with { Etcd = site.Etcd with { Tls = new($"{pki}/ca.crt", $"{pki}/{{host}}.crt", $"{pki}/{{host}}.key") } };
     }
@@ -32,8 +34,6 @@ public static class LabCertificates
 
     private static void Make(SiteDescription site, LabPaths paths, string pki)
     {
-        // The CA of an earlier lab in this folder may be of the other kind.
-        if (site.HostsSign && Directory.Exists(pki)) Directory.Delete(pki, recursive: true);
         var missing = site.Members.Where(m => !File.Exists($"{pki}/{m.Name}.crt")).Select(m => $"{m.Name}={m.Address}").ToList();
         if (missing.Count == 0) return;
         if (site.HostsSign)
