@@ -103,7 +103,7 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
         var typed = _tokens.Index().Aggregate(command, (text, token) => text.Replace($"TOKEN{token.Index + 1}", token.Item));
         // APT asks nothing, but prints some lines in parts that look like questions.
         var mayAsk = !command.StartsWith("apt-get", StringComparison.Ordinal);
-        var (code, screen) = await new RootTerminal(Lab, Say).TypeAsync(member, typed, mayAsk ? Answer : null);
+        var (code, screen) = await TypeUntilReadyAsync(member, typed, mayAsk ? Answer : null);
         var hasFindings = code == 4 && ReadingCommand().IsMatch(command);
         Assert.True(code == 0 || hasFindings, $"{command} on {member} exited with {code}:\n{screen}");
 
@@ -119,6 +119,21 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
             if (question.StartsWith("Password", StringComparison.Ordinal)) return Description.Chassis.Password;
             if (question.Contains("[y/n", StringComparison.OrdinalIgnoreCase)) return "y";
             return answer(question) ?? throw new InvalidOperationException($"the manual has no answer to: {question}");
+        }
+    }
+
+    /// <summary>Repeats a command after the two failures for which the manual says so.</summary>
+    private async Task<(int Code, string Screen)> TypeUntilReadyAsync(string member, string command, Func<string, string>? answer)
+    {
+        var until = _clock.Elapsed + Generous;
+        while (true)
+        {
+            var (code, screen) = await new RootTerminal(Lab, Say).TypeAsync(member, command, answer);
+            var hasNoAgent = code == 3 && command == "actorha doctor";
+            var isTooEarlyForPower = code == 1 && screen.Contains("is still configured on", StringComparison.Ordinal);
+            var mayRepeat = (hasNoAgent || isTooEarlyForPower) && _clock.Elapsed < until;
+            if (!mayRepeat) return (code, screen);
+            await Task.Delay(TimeSpan.FromSeconds(5));
         }
     }
 
