@@ -70,7 +70,8 @@ public sealed class CommandTests
         Case Beside(long size) => TheSite(b => b.Vms[Mail] = b.Vms[Mail] with { MemoryMb = size }).And(new VmReleased(Lists, E(2), false)).Runs(Lists, B, 5);
         Beside(160).Commands(new MoveVm(Mail, B, Op)).ThenRecords<VmMoveOrdered>();
         Beside(161).Commands(new MoveVm(Mail, B, Op)).ThenNothing("mail needs 161 MiB, rainbowdash has 160");
-        Beside(161).Commands(new MoveVm(Mail, null, Op)).ThenNothing("no other host can take mail now: mail needs 161 MiB, rainbowdash has 160");
+        Beside(161).Commands(new MoveVm(Mail, null, Op))
+            .ThenNothing("no other host can take mail now: mail needs 161 MiB, rainbowdash has 160");
     }
 
     [Fact]
