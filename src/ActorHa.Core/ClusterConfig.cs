@@ -243,6 +243,10 @@ public enum PowerOnPolicy
 
     /// <summary>It is powered on, as often as <see cref="Policies.MaxFences"/> allows.</summary>
     On,
+
+    /// <summary>Like <see cref="On"/>, but only if its device showed it running before ActorHa cut its power.</summary>
+    [Since("0.6.0")]
+    Restore,
 }
 
 /// <summary>What an orderly shutdown of a host does with its VMs.</summary>

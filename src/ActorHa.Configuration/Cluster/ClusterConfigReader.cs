@@ -156,7 +156,8 @@ public static class ClusterConfigReader
         RequireTwoProofs = section.Boolean("require-two-proofs"),
         FenceWhenAgentLost = section.Boolean("fence-when-agent-lost"),
         StartsAtOnce = section.Integer("starts-at-once", 1, 100),
-        PowerOnAfterFence = section.OneOf("power-on-after-fence", ("stay-off", PowerOnPolicy.StayOff), ("on", PowerOnPolicy.On)),
+        PowerOnAfterFence = section.OneOf(
+            "power-on-after-fence", ("stay-off", PowerOnPolicy.StayOff), ("on", PowerOnPolicy.On), ("restore", PowerOnPolicy.Restore)),
         Shutdown = section.OneOf(
             "shutdown", ("release", ShutdownPolicy.Release), ("freeze", ShutdownPolicy.Freeze), ("migrate", ShutdownPolicy.Migrate)),
         NewGuests = section.OneOf(

@@ -104,7 +104,7 @@ public static class ConfigDiff
         ("max-fences", Number(p.MaxFences)), ("fence-when-agent-lost", YesNo(p.FenceWhenAgentLost)),
         ("require-two-proofs", YesNo(p.RequireTwoProofs)),
         ("starts-at-once", Number(p.StartsAtOnce)),
-        ("power-on-after-fence", p.PowerOnAfterFence == PowerOnPolicy.StayOff ? "stay-off" : "on"),
+        ("power-on-after-fence", p.PowerOnAfterFence == PowerOnPolicy.StayOff ? "stay-off" : Word(p.PowerOnAfterFence)),
         ("shutdown", Word(p.Shutdown)), ("migration-timeout", Units.Print(p.MigrationTimeout)),
         ("freeze-at-most", p.FreezeAtMost is { } most ? Units.Print(most) : "none"), ("new-guests", Word(p.NewGuests)),
         ("nfs-eviction", YesNo(p.NfsEviction)), ("nfs-command", p.NfsCommand ?? "none"), ("clear-mmp", YesNo(p.ClearMmp)),
