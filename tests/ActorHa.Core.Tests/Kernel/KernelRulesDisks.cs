@@ -77,7 +77,7 @@ public sealed partial class KernelRules
         c.Commands(HandsOver(c)).ThenNothing("is running, and the file takes a disk from it");
         c.After(Renames(c)).And(new VmReleased(Mail, E(1), false)).Runs(Post, B, 5);
         c.Commands(RenamesBack(c)).ThenNothing("the file gives mail a disk that post may still write to");
-        Assert.True(c.State.Needs < Readers.Today);
+        Assert.True(c.State.Needs < new Version(0, 5, 0));
     }
 
     [Fact]
