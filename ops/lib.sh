@@ -63,6 +63,7 @@ package_of() {
     mke2fs) echo e2fsprogs ;;
     promtool) echo prometheus ;;
     chromium) echo 'chromium fonts-liberation' ;;
+    corosync | corosync-qdevice | corosync-qnetd) echo "$1" ;;
     debootstrap | lintian | git | redfishtool) echo "$1" ;;
     qemu-aarch64-static) echo qemu-user-static ;;
     shellcheck) echo shellcheck ;;

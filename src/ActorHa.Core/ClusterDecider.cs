@@ -17,6 +17,7 @@ public static class ClusterDecider
         (MemberRules.Join, Modes.All),
         (HardwareRules.Report, Modes.All),
         (SleepRules.Report, Modes.All),
+        (HypervisorQuorum.Report, Modes.All),
         (InventoryRules.Guests, Modes.All),
         (RestoreRules.Report, Modes.Protected),
         (ObserveRules.Restored, Modes.Observing),

@@ -130,6 +130,10 @@ public sealed record HostState
     [Since("0.5.0")]
     public Incarnation Forgotten { get; init; }
 
+    /// <summary>What it has last recorded of its hypervisor's quorum device; null = nothing.</summary>
+    [Since("0.6.0")]
+    public RecordedDeviceVote? DeviceVote { get; init; }
+
     /// <summary>The highest number that a boot of this name has ever had.</summary>
     internal Incarnation HighestBoot => Joined > Forgotten ? Joined : Forgotten;
 

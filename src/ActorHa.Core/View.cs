@@ -73,6 +73,9 @@ public sealed record View
     public ImmutableSortedDictionary<VmName, VmDescription> Described { get; init; } =
         ImmutableSortedDictionary<VmName, VmDescription>.Empty;
 
+    /// <summary>What this host's driver says of the hypervisor's quorum device; null = it has not looked yet.</summary>
+    public DeviceVote? DeviceVote { get; init; }
+
     /// <summary>Reads the disks out of a VM's definition.</summary>
     public DiskReader DisksOf { get; init; } = static (_, _) => DiskSet.Empty;
 

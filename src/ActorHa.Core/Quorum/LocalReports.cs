@@ -15,6 +15,7 @@ internal sealed class LocalReports
         ProtectionReported report when v.MayFence(s) => WithProtection(v, report.Host, report.Protection),
         VmStatusReported report => v with { Vms = v.Vms.SetItem(report.Vm, report.Seen) },
         VmsDescribed report => WithDescriptions(v, report.Vms),
+        DeviceVoteReported report => v with { DeviceVote = report.Vote },
         GuestsListed report => v with { Listed = report },
         MissingResourcesReported report => v with { Lacks = v.Lacks.Looked(report.Missing, now) },
         FailoverLacksReported report => v with { FailoverLacks = v.FailoverLacks.Looked(report.Missing, now) },

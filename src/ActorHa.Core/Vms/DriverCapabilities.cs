@@ -10,6 +10,7 @@ public sealed record DriverCapabilities
     {
         HasOtherStarters = true,
         CommitsMigrations = true,
+        HasOwnQuorum = true,
         OwnHaType = "vm",
         Hook = "proxmox",
         Replicates = true,
@@ -34,6 +35,9 @@ public sealed record DriverCapabilities
 
     /// <summary>See <see cref="VmMigration.SourceWaits"/>.</summary>
     public bool SourceWaits { get; private init; }
+
+    /// <summary>The hypervisor starts nothing without a quorum of its own. See <see cref="HypervisorQuorum"/>.</summary>
+    public bool HasOwnQuorum { get; private init; }
 
     /// <summary>The hypervisor has an HA manager of its own, which must not manage the same VM.</summary>
     public bool HasOwnHa => OwnHaType is not null;

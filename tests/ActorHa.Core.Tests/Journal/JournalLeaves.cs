@@ -16,6 +16,7 @@ public sealed class JournalLeaves
         new DrillBegan(A, E(5), B, "operator"), new DrillEnded(A, DrillGrade.Good, "proven off after 0.5 s", Sec(0.3)),
         new FencingArmed(A, "mac at slot", "seen"), new FencingDisarmed(A, "another's slot"),
         new HardwareReported(A, new("uuid", "serial", false)), new SmartPlugsDrilled(A, "mac at plug"), new SleepChanged(A, "not masked"),
+        new DeviceVoteRecorded(A, DeviceVote.Lowered),
         new WatchdogDrillBegan(A, I(1), B, RunOf(B), RunOf(A), "operator"),
         new WatchdogLeftUnfed(A, new("/dev/watchdog0", "iTCO_wdt", Sec(10), Sec(20), ["mac"])), new WatchdogDrillTimed(A, Sec(19.5)),
         new WatchdogDrillEnded(A, WatchdogDrillOutcome.Passed), new WatchdogDrillVoided(A),
