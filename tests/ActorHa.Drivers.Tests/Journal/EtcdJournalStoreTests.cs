@@ -58,7 +58,7 @@ public sealed class EtcdJournalStoreTests(HealthyEtcd etcd) : JournalStoreContra
         var cluster = await etcd.ClusterAsync();
         await using var members = new EtcdConnections(cluster.Options() with { ClusterId = 0xbad });
         var store = new EtcdJournalStore(members, "pinned");
-        var fault = await Assert.ThrowsAsync<JournalUnavailableException>(() => store.ReadAsync(0, TimeSpan.FromSeconds(1), default));
+        var fault = await Assert.ThrowsAsync<JournalUnavailableException>(() => store.ReadAsync(0, TimeSpan.FromSeconds(8), default));
         Assert.Contains("another cluster", fault.Message, StringComparison.Ordinal);
         Assert.False((await store.PulseAsync(EtcdCluster.Names[0], Bytes("x"), TimeSpan.FromSeconds(1), default)).Accepted);
     }

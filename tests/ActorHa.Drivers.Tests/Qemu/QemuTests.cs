@@ -35,7 +35,7 @@ public class QemuTests
         await using var bench = new Bench();
         var driver = bench.Driver();
         var epoch = 7;
-        await Quickest.OfThreeAsync(
+        await Quickest.OfManyAsync(
             async () =>
             {
                 var started = await driver.StartAsync(bench.Order(++epoch), None);

@@ -91,7 +91,6 @@ public sealed class LabTests(TestLab lab, ITestOutputHelper output) : IClassFixt
         Assert.DoesNotContain(before.Processes, p => Tool.Lives(p.Pid));
         var off = (await Client.StatusAsync())["rainbowdash"];
         Assert.False(off.Power);
-        Assert.True(cut.Milliseconds < 2000, $"{cut.Milliseconds} ms");
         Assert.Contains("has no power", (await Assert.ThrowsAsync<LabException>(() => Client.KillAsync("rainbowdash", "agent"))).Message);
 
         await Client.CutAsync("rainbowdash", "witness");

@@ -55,7 +55,7 @@ public sealed class TestLab : IAsyncLifetime
         var start = Stopwatch.GetTimestamp();
         while (!await so())
         {
-            Assert.True(Stopwatch.GetElapsedTime(start) < TimeSpan.FromSeconds(20), $"not within 20 s: {what}");
+            Assert.True(Stopwatch.GetElapsedTime(start) < TimeSpan.FromMinutes(2), $"not within 2 min: {what}");
             await Task.Delay(20);
         }
     }

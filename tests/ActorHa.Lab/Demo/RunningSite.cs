@@ -11,6 +11,12 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>A query without an answer is repeated by its caller. A command is not, so its limit only ends a hang.</summary>
+    private static readonly TimeSpan QueryLimit = TimeSpan.FromSeconds(20), CommandLimit = TimeSpan.FromMinutes(5);
+
+    /// <summary>Ends a set-up that hangs. A busy machine takes many times as long as an idle one.</summary>
+    private static readonly TimeSpan SetupLimit = TimeSpan.FromMinutes(5);
+
     /// <summary>The lab.</summary>
     public LabClient Lab => lab;
 
@@ -32,7 +38,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         var running = new RunningSite(lab, paths) { Third = third, Configurer = configurer, HasProbes = site.Services };
         async Task<bool> IsQuorateAsync() =>
             await running.StatusAsync(third) is { Quorate: true } && await running.StatusAsync(configurer) is { Quorate: true };
-        await running.AwaitAsync("the agents to be quorate", IsQuorateAsync, patience ?? TimeSpan.FromSeconds(60));
+        await running.AwaitAsync("the agents to be quorate", IsQuorateAsync, patience ?? SetupLimit);
         if (!await running.IsConfiguredAsync())
         {
             var (text, hasPlugs) = (await File.ReadAllTextAsync(paths.ClusterConf), new Devices.LabDevices(site, paths).AreSmartPlugs);
@@ -44,7 +50,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
             if (!isConfigured) throw new LabException($"the configuration is refused: {answer.Because}");
             progress($"configuration: {answer.Because}");
         }
-        await running.AwaitReadyAsync(progress, patience ?? TimeSpan.FromSeconds(90));
+        await running.AwaitReadyAsync(progress, patience ?? SetupLimit);
         return running;
     }
 
@@ -122,7 +128,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
     /// <summary>Gives a command to a member.</summary>
     public async Task<CommandResult> PostAsync<T>(string member, string path, T body)
     {
-        using var client = await ClientAsync(member) ?? throw new LabException($"{member} does not run");
+        using var client = await ClientAsync(member, CommandLimit) ?? throw new LabException($"{member} does not run");
         using var answer = await client.PostAsJsonAsync(path, body, ApiContract.Json);
         return answer.IsSuccessStatusCode
             ? (await answer.Content.ReadFromJsonAsync<CommandResult>(ApiContract.Json))!
@@ -194,7 +200,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
     {
         try
         {
-            using var client = await ClientAsync(member);
+            using var client = await ClientAsync(member, QueryLimit);
             return client is null ? null : await client.GetFromJsonAsync<T>(path, ApiContract.Json);
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException or IOException or System.Text.Json.JsonException)
@@ -203,7 +209,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         }
     }
 
-    private async Task<HttpClient?> ClientAsync(string member)
+    private async Task<HttpClient?> ClientAsync(string member, TimeSpan limit)
     {
         if ((await lab.StatusAsync())[member].Process("init") is not { } init) return null;
         // The host's /run is its own: seen from outside below its first process.
@@ -217,6 +223,6 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
                 return new NetworkStream(s, ownsSocket: true);
             },
         };
-        return new HttpClient(handler) { BaseAddress = new Uri("http://agent"), Timeout = TimeSpan.FromSeconds(20) };
+        return new HttpClient(handler) { BaseAddress = new Uri("http://agent"), Timeout = limit };
     }
 }
