@@ -6,7 +6,8 @@ using VmState = ActorHa.Ports.Api.VmState;
 namespace ActorHa.Agent.Api;
 
 /// <summary>Says what is down or back, why, whether waiting will help, and what to type next.</summary>
-internal sealed class OutageSummaryMapper(ClusterState s, View v, ClusterReadModel readModel, StatusDto status)
+internal sealed class OutageSummaryMapper(
+    ClusterState s, View v, IReadOnlyList<Refusal> refusals, ClusterReadModel readModel, StatusDto status)
 {
     /// <summary>Null while all hosts are there, and without a quorum, when this member cannot know.</summary>
     public SituationDto? Situation => status.Quorate && !s.IsObserving
@@ -20,10 +21,10 @@ internal sealed class OutageSummaryMapper(ClusterState s, View v, ClusterReadMod
     {
         var name = new MemberName(host.Name);
         var outage = new HostOutage(s, v, readModel, name);
-        var lost = status.Vms.Where(vm => vm is { IsLost: true, Wanted: true } && vm.Host == host.Name).Select(vm => vm.Name).ToList();
+        var lost = DownGuests.LostWith(s, v, name).Select(vm => vm.Value).ToList();
         if (lost.Count > 0)
         {
-            var (outlook, command) = Outlook(name, lost);
+            var (outlook, command) = Outlook(name);
             var detail = $"{name} has stopped responding, with {UnprotectedGuests.List(lost)} on it. {outlook}";
             return new(host.Name, Count(lost, "is down", "are down"), detail, command, AreGuestsDown: true);
         }
@@ -34,24 +35,28 @@ internal sealed class OutageSummaryMapper(ClusterState s, View v, ClusterReadMod
     }
 
     /// <summary>Describes what will become of the VMs of a host that is not proven off.</summary>
-    private (string Outlook, string? Command) Outlook(MemberName host, List<string> lost)
+    private (string Outlook, string? Command) Outlook(MemberName host)
     {
-        if (s.Maintenance is not null) return ("Nothing fails over during maintenance. To end it, run:", "actorha maintenance off");
-        if (s.IsStopped) return ("The cluster is stopped. To start it, run:", "actorha cluster start");
-        if (!lost.Exists(vm => s.MayMove(new(vm)))) return ("What it had may run nowhere else, so bring it back.", null);
-        var state = s.Host(host);
-        var alarm = status.Alarms.FirstOrDefault(each => each.Subject == host.Value);
-        if (!state.IsClosed && alarm is not null) return ($"It is not being fenced: {alarm.Because}. See:", $"actorha alarm {alarm.Name}");
-        var isStuck = status.Alarms.Any(each =>
-            each.Subject == host.Value && AlarmKinds.Named(each.Name) is AlarmKind.NotProvenOff or AlarmKind.NotProtected);
-        if (!isStuck) return ("The failover begins as soon as it is known to be off. Please wait.", null);
-        if (state.Watchdog is not null && !WatchdogProtection.HasFailed(state))
+        switch (DownGuests.OutlookOf(s, v, refusals, host))
         {
-            var wait = Spans.Of(WatchdogProtection.ExpectedWait(s, host));
-            return ($"{WhyUnproven(host)} Its watchdog resets it, so the failover follows within {wait}. Please wait.", null);
+            case LostHostOutlook.Maintenance:
+                return ("Nothing fails over during maintenance. To end it, run:", "actorha maintenance off");
+            case LostHostOutlook.ClusterStopped:
+                return ("The cluster is stopped. To start it, run:", "actorha cluster start");
+            case LostHostOutlook.TiedToHost:
+                return ("What it had may run nowhere else, so bring it back.", null);
+            case LostHostOutlook.NotFenced:
+                var alarm = DownGuests.AlarmsOf(refusals, host).First();
+                return ($"It is not being fenced: {alarm.Because}. See:", $"actorha alarm {alarm.Kind?.Name()}");
+            case LostHostOutlook.AwaitsWatchdog:
+                var wait = Spans.Of(WatchdogProtection.ExpectedWait(s, host));
+                return ($"{WhyUnproven(host)} Its watchdog resets it, so the failover follows within {wait}. Please wait.", null);
+            case LostHostOutlook.NeedsConfirmation:
+                var advice = $"It may still be running, and waiting will not help unless that changes. Disconnect {host} from power";
+                return ($"{WhyUnproven(host)} {advice}, then run on another host:", $"actorha fence confirm {host}");
+            default:
+                return ("The failover begins as soon as it is known to be off. Please wait.", null);
         }
-        var advice = $"It may still be running, and waiting will not help unless that changes. Disconnect {host} from power, then run";
-        return ($"{WhyUnproven(host)} {advice} on another host:", $"actorha fence confirm {host}");
     }
 
     private string WhyUnproven(MemberName host)
@@ -97,9 +102,7 @@ internal sealed class OutageSummaryMapper(ClusterState s, View v, ClusterReadMod
     {
         if (LostMembers.Of(s).Contains(host))
             return ("The cluster was recovered without it. To replace it, run:", $"actorha member replace {host}");
-        var state = s.Host(host);
-        var isBooting = state is { Drill: not null } or { PowerOn: not null } || v.Peer(host).Power == Power.On;
-        if (isBooting || WatchdogProtection.IsAllOf(s.Config.Hosts[host])) return ($"{host} rejoins when it has booted.", null);
+        if (DownGuests.IsBooting(s, v, host)) return ($"{host} rejoins when it has booted.", null);
         return ($"When {host} is ready to run again, switch it on:", $"actorha power on {host}");
     }
 }

@@ -71,7 +71,7 @@ public sealed class StatusBuilder(
             Links = v.Links.Paths.IsEmpty ? null : [.. v.Links.Paths.Select(path => Link(path, v.Links))],
             GivingBack = s.Observation is { } o ? [.. s.Config.Hosts.Keys.Where(o.IsGivingBack).Select(host => host.Value)] : null,
         };
-        return status with { Situation = new OutageSummaryMapper(s, v, readModel, status).Situation };
+        return status with { Situation = new OutageSummaryMapper(s, v, now.Refusals, readModel, status).Situation };
     }
 
     /// <summary>Marks a paused VM. Its state stays "active" for older clients, which show the pause through the reason.</summary>

@@ -39,7 +39,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
     {
         var vm = s.Vm(name);
         var owner = s.IsOwned(name) ? vm.Owner : null;
-        var isLost = owner is not null && owner.Host != v.Self && v.Peer(owner.Host).Verdict is Verdict.Silent or Verdict.PoweredOff;
+        var isLost = DownGuests.IsLost(s, v, name);
         var isBlocked = vm is { Wanted: true, Active: false } and ({ Search: not null } or { Waiting: not null, Start: not null });
         var operation = s.OperationOf(name);
         var state = isLost || isBlocked ? VmStateDto.Waiting : Say(s.PhaseOf(name), vm.Failures);

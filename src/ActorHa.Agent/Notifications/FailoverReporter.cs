@@ -3,8 +3,8 @@ using ActorHa.Core;
 namespace ActorHa.Agent.Notifications;
 
 /// <summary>
-/// Finds in the journal which VMs were stopped by a failure, a reboot or a shutdown, and reports what became of them. Pure; all members
-/// derive the same keys, so each outage is reported once.
+/// Finds in the journal which VMs were stopped by a failure, a reboot or a shutdown, and reports what became of them. It also reports the
+/// guests that <see cref="DownGuests"/> names. Pure; all members derive the same keys, so each outage is reported once.
 /// </summary>
 public sealed class FailoverReporter
 {
@@ -20,12 +20,19 @@ public sealed class FailoverReporter
     /// <summary>When each guest's last failure was noticed.</summary>
     private readonly Dictionary<VmName, DateTimeOffset> _guestFailed = [];
 
+    /// <summary>VMs that were reported as down, and have not run since.</summary>
+    private readonly HashSet<VmName> _reportedDown = [];
+
+    /// <summary>VMs that have been down since before this agent started. Reporting them is left to the other members.</summary>
+    private readonly HashSet<VmName> _downAtStart;
+
     private ClusterState _state;
 
     /// <param name="first">The state before the first entry that will be read.</param>
     public FailoverReporter(ClusterState first)
     {
         _state = first;
+        _downAtStart = [.. first.Config.Vms.Keys.Where(vm => IsDown(first, vm))];
         _stranded = first.Vms.Where(vm => IsStranded(vm.Value)).ToDictionary(vm => vm.Key, vm => vm.Value.Epoch);
     }
 
@@ -33,7 +40,9 @@ public sealed class FailoverReporter
     /// <param name="entries">Those since the last call.</param>
     /// <param name="state">The state after them.</param>
     /// <param name="now">The wall clock.</param>
-    public IReadOnlyList<NotificationItem> Read(IReadOnlyList<JournalEntry> entries, ClusterState state, DateTimeOffset now)
+    /// <param name="seen">What the journal does not show.</param>
+    public IReadOnlyList<NotificationItem> Read(
+        IReadOnlyList<JournalEntry> entries, ClusterState state, DateTimeOffset now, OutageView seen)
     {
         if (entries.Count > 0)
         {
@@ -43,9 +52,23 @@ public sealed class FailoverReporter
         foreach (var entry in entries)
             foreach (var e in entry.Events) Take(entry, e);
         _state = state;
-        var items = _open.Select(outage => outage.Report(state, now)).OfType<NotificationItem>().ToList();
+        _downAtStart.RemoveWhere(vm => !IsDown(state, vm));
+        foreach (var guest in seen.Stuck) Track(guest, seen, now);
+        var items = _open.Select(outage => outage.Report(state, now, seen, _reportedDown)).OfType<NotificationItem>().ToList();
         _open.RemoveAll(outage => outage.IsOver(state));
+        _reportedDown.RemoveWhere(vm => !_open.Exists(outage => outage.Vms.ContainsKey(vm)));
         return items;
+    }
+
+    private static bool IsDown(ClusterState state, VmName vm) =>
+        state.Config.Vms.ContainsKey(vm) && state.Vm(vm).Wanted && !state.Answers(vm);
+
+    /// <summary>The same outage can happen again without an entry between, so those that have ended are counted.</summary>
+    private static string NextKey(string prefix, OutageView seen)
+    {
+        var ended = 0;
+        while (seen.WasNotified($"{prefix}/{ended}")) ended++;
+        return $"{prefix}/{ended}";
     }
 
     private static bool IsStranded(VmState vm) =>
@@ -122,6 +145,22 @@ public sealed class FailoverReporter
                 Runs(h.Vm, h.Host, entry.When);
                 break;
         }
+    }
+
+    /// <summary>Gives a guest that needs a person an outage, unless the journal has.</summary>
+    private void Track(DownGuest guest, OutageView seen, DateTimeOffset now)
+    {
+        var vm = guest.Vm;
+        if (guest.LostHost is { } host)
+        {
+            var key = NextKey($"lost/{host}/{_state.Host(host).Joined.Number}", seen);
+            if (_open.Find(outage => outage.Lost == host) is { } open) Move(vm, open, now);
+            else Open(new VmOutageTracker(key, now, $"{host} stopped responding") { Lost = host }, [vm], now);
+            return;
+        }
+        if (_downAtStart.Contains(vm) || _open.Exists(outage => outage.Vms.ContainsKey(vm))) return;
+        var cause = _state.PhaseOf(vm) == VmPhase.Active ? "its guest had failed" : "it could not be started";
+        Open(new VmOutageTracker(NextKey($"stuck/{vm}/{_state.Vm(vm).Epoch.Number}", seen), now, cause), [vm], now);
     }
 
     private void Fenced(JournalEntry entry, MemberName host)

@@ -11,7 +11,8 @@ namespace ActorHa.Agent.Notifications;
 
 /// <summary>
 /// Makes one member send for all. Each member reports what it knows to the sender, a singleton of the management cluster, and gets a copy
-/// of the sender's outbox in return. A member that gets no answer for 30 s sends for itself: a duplicate is better than a loss.
+/// of the sender's outbox in return. While the sender is lost, a <see cref="DeputySender"/> does the same. A member that gets no answer
+/// for 30 s sends for itself: a duplicate is better than a loss.
 /// </summary>
 public sealed class NotificationCoordinator : IClusterService
 {
@@ -23,6 +24,10 @@ public sealed class NotificationCoordinator : IClusterService
     /// <summary>A member that has just become the sender first learns from the others what was sent.</summary>
     private static readonly TimeSpan Learning = Every * 2;
 
+    /// <summary>The deputy takes over when a lost sender has not answered for this long.</summary>
+    private static readonly TimeSpan DeputyAfter = Every * 2;
+
+    private const string ReporterName = "notices-messenger";
     private const int MaxOutages = 100;
     private const int MaxAlarm = 1000;
     private readonly MemberName _self;
@@ -39,6 +44,7 @@ public sealed class NotificationCoordinator : IClusterService
     private FailoverReporter? _failovers;
     private long _read;
     private Action<NotificationReport>? _report;
+    private MemberName? _sender;
     private TimeSpan _heard;
     private TimeSpan? _senderSince;
     private bool _senderKeepsCopies = true;
@@ -88,6 +94,10 @@ public sealed class NotificationCoordinator : IClusterService
 
     private TimeSpan Now => _time.GetElapsedTime(_began);
 
+    private MemberName? Deputy => _sender is { } sender && _readModel.Now is { } now ? DeputySender.For(sender, now.State, now.View) : null;
+
+    private bool IsDeputy => Deputy == _self && Now - _heard >= DeputyAfter;
+
     private ImmutableSortedDictionary<string, NotifyConfig> ConfiguredChannels =>
         _readModel.Now?.State.Config.Notify ?? ImmutableSortedDictionary<string, NotifyConfig>.Empty;
 
@@ -99,8 +109,14 @@ public sealed class NotificationCoordinator : IClusterService
         system.ActorOf(ClusterSingletonManager.Props(sender, ClusterSingletonManagerSettings.Create(system)), "notices");
         var toIt = ClusterSingletonProxySettings.Create(system).WithBufferSize(0);
         var proxy = system.ActorOf(ClusterSingletonProxy.Props("/user/notices", toIt), "notices-proxy");
-        var reporter = system.ActorOf(Props.Create(() => new ReporterActor(this)), "notices-messenger");
-        lock (_lock) _report = report => proxy.Tell(report, reporter);
+        var reporter = system.ActorOf(Props.Create(() => new ReporterActor(this)), ReporterName);
+        lock (_lock) _report = Report;
+
+        void Report(NotificationReport report)
+        {
+            proxy.Tell(report, reporter);
+            if (Deputy is { } deputy && deputy != _self) context.Find(deputy, ReporterName)?.Tell(report, reporter);
+        }
     }
 
     /// <summary>Takes over what this member's previous agent knew.</summary>
@@ -139,22 +155,19 @@ public sealed class NotificationCoordinator : IClusterService
             _outages.RemoveAll(outage => channels.IsEmpty || told.Any(one => one.Item.Key == outage.Key));
             _outages.RemoveRange(0, Math.Max(0, _outages.Count - MaxOutages));
             var report = new NotificationReport(_self.Value, [.. Alarms(), .. _outages], told) { IsRestored = _isRestored };
-            if (_senderSince is null && now - _heard < Unheard)
+            if (_senderSince is null && now - _heard < Unheard && !IsDeputy)
             {
                 if (!_senderKeepsCopies) _outbox.Put(_copies.TakeOver(now));
                 _report?.Invoke(report with { Outboxes = _copies.Share(_outbox.Queued) });
                 return;
             }
-            // This member keeps reporting, or it would never learn that there is a sender again.
-            if (_senderSince is null) _report?.Invoke(report with { Outboxes = _copies.Share(_outbox.Queued) });
             _scheduler.Take(report, now);
-            if (channels.IsEmpty || now - _senderSince < Learning) return;
-            DropTakenOver();
-            var (orphans, notices) = (_copies.TakeOver(now), _scheduler.Step(now, _time.GetUtcNow()));
-            _outbox.Put(orphans);
-            var situation = notices.Count > 0 ? Situation() : null;
-            _outbox.Put([.. notices.Select(notice => notice with { Situation = situation })], channels.Keys);
-            if (orphans.Count + notices.Count > 0) Announce();
+            var isLearning = now - _senderSince < Learning;
+            if (!channels.IsEmpty && !isLearning) QueueWhatIsDue(channels.Keys, now);
+            if (_senderSince is not null) return;
+            // This member keeps reporting, or it would never learn that there is a sender again. That one must learn what was just queued.
+            _report?.Invoke(
+                report with { Told = _scheduler.Told, IsRestored = _isRestored || IsDeputy, Outboxes = _copies.Share(_outbox.Queued) });
         }
     }
 
@@ -174,6 +187,16 @@ public sealed class NotificationCoordinator : IClusterService
             if (_outbox.Waiting != before) Announce();
     }
 
+    private void QueueWhatIsDue(IEnumerable<string> channels, TimeSpan now)
+    {
+        DropTakenOver();
+        var (orphans, notices) = (_copies.TakeOver(now), _scheduler.Step(now, _time.GetUtcNow()));
+        _outbox.Put(orphans);
+        var situation = notices.Count > 0 ? Situation() : null;
+        _outbox.Put([.. notices.Select(notice => notice with { Situation = situation })], channels);
+        if (orphans.Count + notices.Count > 0) Announce();
+    }
+
     private IReadOnlyList<NotificationItem> ReadJournal()
     {
         if (_readModel.First is not { } first) return [];
@@ -182,7 +205,11 @@ public sealed class NotificationCoordinator : IClusterService
         var now = _readModel.Now!;
         var entries = _readModel.Entries(_read, ClusterReadModel.EntriesKept).Select(learned => learned.Entry);
         _read = now.Head.Index;
-        return _failovers.Read([.. entries.Where(entry => entry.Index <= _read)], now.State, _time.GetUtcNow());
+        var seen = new OutageView(
+            DownGuests.NeedingAPerson(now.State, now.View, now.Refusals),
+            host => now.View.Peer(host).IsHeard,
+            key => Told.Any(told => told.Item.Key == key));
+        return _failovers.Read([.. entries.Where(entry => entry.Index <= _read)], now.State, _time.GetUtcNow(), seen);
     }
 
     private IEnumerable<NotificationItem> Alarms() => _alarms().Select(alarm =>
@@ -203,7 +230,7 @@ public sealed class NotificationCoordinator : IClusterService
         _restored = null;
     }
 
-    private NotificationsAcknowledged Answer() => new(_scheduler.Told) { Outboxes = _copies.Share(_outbox.Queued) };
+    private NotificationsAcknowledged Answer() => new(_scheduler.Told) { Outboxes = _copies.Share(_outbox.Queued), Sender = _sender?.Value };
 
     /// <summary>Updates the others' copies at once. If this member died before their next reports, a notification could be lost.</summary>
     private void Announce()
@@ -217,6 +244,7 @@ public sealed class NotificationCoordinator : IClusterService
     {
         lock (_lock)
         {
+            if (_senderSince is null && !IsDeputy) return;
             // A new member may have become the sender while the others were restarting.
             var isNews = report.IsRestored && !_reporters.ContainsKey(report.Member);
             _reporters[report.Member] = reporter;
@@ -233,6 +261,10 @@ public sealed class NotificationCoordinator : IClusterService
     {
         lock (_lock)
         {
+            // A late answer of the deputy must not replace what this member has sent since it became the sender.
+            if (_senderSince is not null) return;
+            _reporters.Clear();
+            _sender = answer.Sender is { } sender ? new MemberName(sender) : null;
             (_heard, _senderKeepsCopies, _isRestored) = (Now, answer.Outboxes is not null, false);
             _scheduler.Follow(answer.Told);
             _copies.Follow(answer.Outboxes ?? [], Now);
@@ -245,6 +277,7 @@ public sealed class NotificationCoordinator : IClusterService
         lock (_lock)
         {
             (_senderSince, _heard) = (isSender ? Now : null, Now);
+            _sender = isSender ? _self : null;
             _reporters.Clear();
         }
     }
@@ -265,9 +298,13 @@ public sealed class NotificationCoordinator : IClusterService
         protected override void PostStop() => _owner.SetSender(false);
     }
 
-    /// <summary>Receives the sender's answers.</summary>
+    /// <summary>Receives the sender's answers and, for a deputy, the others' reports.</summary>
     private sealed class ReporterActor : ReceiveActor
     {
-        public ReporterActor(NotificationCoordinator owner) => Receive<NotificationsAcknowledged>(owner.Heard);
+        public ReporterActor(NotificationCoordinator owner)
+        {
+            Receive<NotificationsAcknowledged>(owner.Heard);
+            Receive<NotificationReport>(report => owner.Take(report, Sender));
+        }
     }
 }

@@ -41,7 +41,7 @@ public sealed record OutboxCopy(string Member, IReadOnlyList<QueuedNotification>
 /// <summary>A member's current notification items, and those that it knows to have been queued.</summary>
 public sealed record NotificationReport(string Member, IReadOnlyList<NotificationItem> Items, IReadOnlyList<NotifiedItem> Told)
 {
-    /// <summary><see cref="Told"/> comes from its previous agent, and no sender has confirmed it yet.</summary>
+    /// <summary><see cref="Told"/> comes from its previous agent or its work as deputy, and no sender has confirmed it yet.</summary>
     public bool IsRestored { get; init; }
 
     /// <summary>The member's own outbox, and its copies of those of others.</summary>
@@ -53,4 +53,7 @@ public sealed record NotificationsAcknowledged(IReadOnlyList<NotifiedItem> Told)
 {
     /// <summary>All outboxes that it knows, its own included; null from a member that keeps no copies.</summary>
     public IReadOnlyList<OutboxCopy>? Outboxes { get; init; }
+
+    /// <summary>The member that has the singleton, also in an answer of its deputy; null from a member before 0.6.0.</summary>
+    public string? Sender { get; init; }
 }

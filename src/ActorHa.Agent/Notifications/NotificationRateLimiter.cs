@@ -2,7 +2,8 @@ namespace ActorHa.Agent.Notifications;
 
 /// <summary>
 /// Limits the messages to one channel: a few go out singly and at once, and what comes beyond them is sent as a summary every few minutes.
-/// Alarms and news of VMs are counted apart, so that a storm of alarms never delays a failover's notification. Pure.
+/// Alarms and news of VMs are counted apart, so that a storm of alarms never delays a failover's notification. That a VM is down
+/// is never delayed. Pure.
 /// </summary>
 public sealed class NotificationRateLimiter
 {
@@ -22,7 +23,11 @@ public sealed class NotificationRateLimiter
     public IReadOnlyList<QueuedNotification> Next(IEnumerable<QueuedNotification> waiting, TimeSpan now)
     {
         _sent.RemoveAll(sent => now - sent.At >= Window);
-        foreach (var group in waiting.GroupBy(queued => IsOfVms(queued.Notice)))
+        var groups = waiting.ToLookup(queued => IsOfVms(queued.Notice));
+        var ofVms = groups[true].ToList();
+        // Older news of VMs goes first, or "recovered" could be the last word on a VM that is down.
+        if (ofVms.Exists(queued => queued.Notice.Name == NotificationNames.VmDown)) return ofVms.Count <= Burst ? [ofVms[0]] : ofVms;
+        foreach (var group in groups)
         {
             var recent = _sent.Where(sent => sent.OfVms == group.Key).Select(sent => sent.At).ToList();
             if (recent.Count + group.Count() <= Burst) return [group.First()];

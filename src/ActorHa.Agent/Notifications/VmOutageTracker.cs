@@ -10,7 +10,7 @@ namespace ActorHa.Agent.Notifications;
 internal sealed class VmOutageTracker(string key, DateTimeOffset began, string cause, params string[] details)
 {
     /// <summary>A VM that does not run after this time is reported as down.</summary>
-    private static readonly TimeSpan MaxDowntime = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxDowntime = DownGuests.OverdueAfter;
 
     private const int MaxListed = 20;
     private const int MaxNames = 50;
@@ -21,6 +21,9 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
 
     /// <summary>The host that is being shut down, which stops its VMs one after the other; null for other causes.</summary>
     public MemberName? Leaving { get; set; }
+
+    /// <summary>The host that has stopped responding, and on which the journal still has the VMs running; null for other causes.</summary>
+    public MemberName? Lost { get; init; }
 
     /// <summary>Each VM, with the time at which it last began to run or to answer.</summary>
     public SortedDictionary<VmName, DateTimeOffset?> Vms { get; } = [];
@@ -38,28 +41,39 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
     /// <summary>
     /// The notification that is to be reported now, if anything. The state decides what runs; VMs reported as running are removed.
     /// </summary>
-    public NotificationItem? Report(ClusterState state, DateTimeOffset now)
+    /// <param name="state">The committed state.</param>
+    /// <param name="now">The wall clock.</param>
+    /// <param name="seen">What the journal does not show.</param>
+    /// <param name="reportedDown">The VMs that any outage has reported as down. This method adds to them.</param>
+    public NotificationItem? Report(ClusterState state, DateTimeOffset now, OutageView seen, HashSet<VmName> reportedDown)
     {
         // The alarm cluster-stopped says why nothing runs.
         if (state.IsStopped) _dueAt = now + MaxDowntime;
         foreach (var unwanted in Vms.Keys.Where(vm => !IsWanted(state, vm)).ToList()) Vms.Remove(unwanted);
-        var up = Vms.Keys.Where(vm => HostOf(state, vm) is not null).ToList();
+        var up = Vms.Keys.Where(vm => HostOf(state, vm) is { } host && (host != Lost || seen.IsHeard(host))).ToList();
         var down = Vms.Keys.Except(up).ToList();
         var isComplete = down.Count == 0 && !HasMoreToStop(state);
-        if (Vms.Count == 0 || (!isComplete && now < _dueAt)) return null;
-        if (_wasReported && up.Count == 0) return null;
+        var stuck = seen.Stuck.Where(guest => Vms.ContainsKey(guest.Vm)).ToList();
+        var isSettled = stuck.Count == down.Count && !HasMoreToStop(state);
+        var isDue = isSettled || now >= _dueAt;
+        // Until the time is up, the VMs that may still come back by themselves are not mentioned.
+        if (!isDue) down = [.. down.Intersect(stuck.Select(guest => guest.Vm))];
 
         // The bad news is reported once. After it, VMs that come back are good news, even while others stay down.
-        var isAlarm = down.Count > 0 && !_wasReported;
-        var item = new NotificationItem(
-            KeyOf(state, up, isComplete, isAlarm), isAlarm ? NotificationNames.VmDown : NotificationNames.Recovery, Text(state, up, down),
-            Lasts: false)
+        var news = down.FindAll(vm => !reportedDown.Contains(vm));
+        var isAlarm = news.Count > 0;
+        var hasGoodNews = isDue && up.Count > 0;
+        if (!isAlarm && !hasGoodNews) return null;
+        var name = isAlarm ? NotificationNames.VmDown : NotificationNames.Recovery;
+        var item = new NotificationItem(KeyOf(state, up, isComplete, news), name, Text(state, up, down, stuck), Lasts: false)
         {
             Headline = Headline(state, up, down, isAlarm),
             Subject = isAlarm || isComplete ? Key : null,
         };
         foreach (var vm in up) Vms.Remove(vm);
-        (_wasReported, _dueAt) = (_wasReported || isAlarm, now + MaxDowntime);
+        reportedDown.UnionWith(news);
+        _wasReported |= isAlarm;
+        if (isDue) _dueAt = now + MaxDowntime;
         return item;
     }
 
@@ -77,9 +91,9 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
         return state.Host(host).IsClosed ? null : host;
     }
 
-    private static bool IsSilent(ClusterState state, VmName vm) => state.PhaseOf(vm) == VmPhase.Active && !state.Answers(vm);
+    private bool IsSilent(ClusterState state, VmName vm) => Lost is null && state.PhaseOf(vm) == VmPhase.Active && !state.Answers(vm);
 
-    private static string WhyDown(ClusterState state, VmName vm)
+    private string WhyDown(ClusterState state, VmName vm)
     {
         if (IsSilent(state, vm)) return $"{vm} runs on {state.Vm(vm).Owner!.Host}, but does not answer";
         return $"{vm} does not run" + (state.Vm(vm).Waiting is { } why ? $" ({PlainText.Short(why, 100)})" : "");
@@ -95,10 +109,11 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
     private bool HasMoreToStop(ClusterState state) =>
         Leaving is { } host && state.Host(host).Leaving && state.Vms.Any(vm => vm.Value.Active && state.Owns(host, vm.Key));
 
-    private string KeyOf(ClusterState state, List<VmName> up, bool isComplete, bool isAlarm)
+    private string KeyOf(ClusterState state, List<VmName> up, bool isComplete, List<VmName> news)
     {
         if (isComplete) return Key;
-        return isAlarm ? $"{Key}/down" : $"{Key}/part/{up.Max(vm => state.Vm(vm).Epoch.Number)}";
+        if (news.Count == 0) return $"{Key}/part/{up.Max(vm => state.Vm(vm).Epoch.Number)}";
+        return _wasReported ? $"{Key}/down/{news[0]}" : $"{Key}/down";
     }
 
     private string Headline(ClusterState state, List<VmName> up, List<VmName> down, bool isAlarm)
@@ -107,18 +122,21 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
             .Select(on => $"{Names([.. on])} {(on.Count() == 1 ? "runs" : "run")} on {on.Key} again");
         if (up.FindAll(Losses.ContainsKey) is [_, ..] behind) parts = parts.Append($"{Names(behind)} lost recent writes");
         if (down.Count == 0) return string.Join("; ", parts.Append(cause));
-        var what = down.Exists(vm => IsSilent(state, vm)) ? "answer" : "run";
-        var missing = $"{Names(down)} {(down.Count == 1 ? "does" : "do")} not {what}";
+        var (one, several) = down.Exists(vm => IsSilent(state, vm)) ? ("does not answer", "do not answer") : ("is down", "are down");
+        var missing = $"{Names(down)} {(down.Count == 1 ? one : several)}";
         return string.Join("; ", isAlarm ? [missing, cause, .. parts] : [.. parts, missing, cause]);
     }
 
-    private string Text(ClusterState state, List<VmName> up, List<VmName> down)
+    private string Text(ClusterState state, List<VmName> up, List<VmName> down, List<DownGuest> stuck)
     {
         var missing = down.Select(vm => WhyDown(state, vm));
         var running = up.Select(vm => $"{vm} {(state.HasProbes(vm) ? "answers" : "runs")} on {HostOf(state, vm)}{After(Vms[vm])}");
         var results = missing.Concat(running).Take(MaxListed).ToList();
-        if (Vms.Count > MaxListed) results.Add($"{Vms.Count - MaxListed} more VMs are not listed");
+        var omitted = up.Count + down.Count - MaxListed;
+        if (omitted > 0) results.Add($"{omitted} more VMs are not listed");
         results.AddRange(up.Where(Losses.ContainsKey).Take(MaxListed).Select(vm => Losses[vm].Describe()));
+        var unexplained = stuck.Where(guest => state.Vm(guest.Vm).Waiting is null);
+        results.AddRange(unexplained.Select(guest => PlainText.Short(guest.Because)).Distinct().Take(MaxListed));
         return string.Join("; ", results.Concat(details.Where(d => d.Length > 0).Select(d => PlainText.Short(d))));
     }
 

@@ -7,8 +7,11 @@ namespace ActorHa.Agent.Tests.Notifications;
 /// <summary>What people are told of VMs that stopped: the result first, then why, and how long it took.</summary>
 public sealed class FailoverReporterTests
 {
+    private readonly HashSet<string> _notified = [];
     private JournalStory _story = new();
     private FailoverReporter _reporter;
+    private DownGuest[] _stuck = [];
+    private bool _isHeard = true;
 
     public FailoverReporterTests() => _reporter = new FailoverReporter(_story.State);
 
@@ -54,7 +57,7 @@ public sealed class FailoverReporterTests
         Assert.Empty(Read(minutes: 1));
         var down = Assert.Single(Read(minutes: 1));
         Assert.Equal(NotificationNames.VmDown, down.Name);
-        Assert.Equal("mail does not run; applejack lost power; lists runs on rainbowdash again", down.Headline);
+        Assert.Equal("mail is down; applejack lost power; lists runs on rainbowdash again", down.Headline);
         Assert.StartsWith("mail does not run (waits for memory)", down.Text, StringComparison.Ordinal);
         Assert.Empty(Read(minutes: 60));
         _story.Starts(Mail, Rainbowdash);
@@ -101,9 +104,9 @@ public sealed class FailoverReporterTests
     public void A_vm_that_comes_back_late_is_reported_while_another_stays_down()
     {
         _story.IsFenced(Applejack);
-        Assert.Equal("lists, mail do not run; applejack lost power", Assert.Single(Read(minutes: 3)).Headline);
+        Assert.Equal("lists, mail are down; applejack lost power", Assert.Single(Read(minutes: 3)).Headline);
         _story.Starts(Lists, Rainbowdash);
-        Assert.Equal("lists runs on rainbowdash again; mail does not run; applejack lost power", Assert.Single(Read(minutes: 3)).Headline);
+        Assert.Equal("lists runs on rainbowdash again; mail is down; applejack lost power", Assert.Single(Read(minutes: 3)).Headline);
     }
 
     [Fact]
@@ -139,8 +142,8 @@ public sealed class FailoverReporterTests
         _story.Starts(Mail, Applejack);
         _story.Starts(Lists, Applejack);
         var entries = _story.Unread();
-        var stayed = Assert.Single(_reporter.Read(entries, _story.State, _story.Now));
-        var booted = Assert.Single(rebooted.Read(entries, _story.State, _story.Now));
+        var stayed = Assert.Single(_reporter.Read(entries, _story.State, _story.Now, Seen));
+        var booted = Assert.Single(rebooted.Read(entries, _story.State, _story.Now, Seen));
         Assert.Equal("lists, mail run on applejack again; applejack was shut down", stayed.Headline);
         Assert.Equal(("lists, mail run on applejack again; applejack has booted", stayed.Key), (booted.Headline, booted.Key));
     }
@@ -188,6 +191,66 @@ public sealed class FailoverReporterTests
         Assert.InRange(item.Text.Length, 100, 2000);
     }
 
-    private IReadOnlyList<NotificationItem> Read(int minutes = 0) =>
-        _reporter.Read(_story.Unread(), _story.State, _story.Now += TimeSpan.FromMinutes(minutes));
+    [Fact]
+    public void The_guests_of_a_host_that_cannot_be_proven_off_are_reported_at_once_and_only_once()
+    {
+        LoseApplejack();
+        var down = Assert.Single(Read());
+        Assert.Equal((NotificationNames.VmDown, "lists, mail are down; applejack stopped responding"), (down.Name, down.Headline));
+        Assert.Empty(Read(minutes: 10));
+
+        // A member that loses its quorum names no guest, which is no recovery.
+        _stuck = [];
+        Assert.Empty(Read());
+        _story.IsFenced(Applejack);
+        Assert.Empty(Read(minutes: 10));
+        _story.Starts(Lists, Rainbowdash);
+        _story.Starts(Mail, Rainbowdash);
+        Assert.Equal(NotificationNames.Recovery, Assert.Single(Read()).Name);
+    }
+
+    [Fact]
+    public void A_host_that_is_lost_twice_in_one_boot_is_reported_twice()
+    {
+        for (var time = 0; time < 2; time++)
+        {
+            LoseApplejack();
+            Assert.Equal(NotificationNames.VmDown, Assert.Single(Read()).Name);
+            (_stuck, _isHeard) = ([], true);
+            Assert.Equal(NotificationNames.Recovery, Assert.Single(Read()).Name);
+        }
+        Assert.Equal(4, _notified.Count);
+    }
+
+    [Fact]
+    public void A_guest_that_needs_a_person_does_not_wait_for_one_that_is_starting_nor_hide_it()
+    {
+        _story.IsFenced(Applejack);
+        _stuck = [new(Mail, null, "mail waits for memory")];
+        Assert.Equal("mail is down; applejack lost power", Assert.Single(Read()).Headline);
+        Assert.Equal("lists, mail are down; applejack lost power", Assert.Single(Read(minutes: 2)).Headline);
+    }
+
+    [Fact]
+    public void A_failed_guest_that_is_not_restarted_is_reported_but_not_again_by_the_next_agent()
+    {
+        _story.IsProbed(Mail);
+        _story.Record(Applejack, "", new GuestFailed(Mail, _story.State.Vm(Mail).Epoch, FailureCause.Crash, "panic"));
+        _stuck = [new(Mail, null, "it is not restarted")];
+        Assert.Equal("mail does not answer; its guest had failed", Assert.Single(Read()).Headline);
+        _reporter = new FailoverReporter(_story.State);
+        Assert.Empty(Read(minutes: 10));
+    }
+
+    private OutageView Seen => new(_stuck, _ => _isHeard, _notified.Contains);
+
+    private void LoseApplejack() => (_stuck, _isHeard) = ([new(Lists, Applejack, "no proof"), new(Mail, Applejack, "no proof")], false);
+
+    private IReadOnlyList<NotificationItem> Read(int minutes = 0)
+    {
+        _story.Now += TimeSpan.FromMinutes(minutes);
+        var items = _reporter.Read(_story.Unread(), _story.State, _story.Now, Seen);
+        _notified.UnionWith(items.Select(item => item.Key));
+        return items;
+    }
 }

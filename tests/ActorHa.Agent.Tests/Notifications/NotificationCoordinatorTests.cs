@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Text.Json;
 using ActorHa.Agent.Notifications;
 using ActorHa.Agent.Notifications.Channels;
@@ -56,6 +57,31 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
         await bench.UntilAsync("the sender to be back", () => All.All(m => bench.CompanyOf(m).Count == All.Length), seconds: 120);
         await TurnTogetherAsync(bench, [.. survivors, back], turns: 6);
         Assert.Equal((0, 0), (_sent.Count, back.Outbox.Waiting));
+    }
+
+    [Fact]
+    public async Task While_the_sender_is_lost_and_not_proven_off_one_member_sends_for_all()
+    {
+        await using var bench = new SiteBench(output);
+        var members = await StartAsync(bench);
+        await TurnTogetherAsync(bench, members, turns: 8);
+        var sender = members.Single(member => member.Name.Value == Assert.Single(_sent).Member);
+        await bench.KillAsync(sender.Name);
+        members.Remove(sender);
+        _sent.Clear();
+        foreach (var member in members) member.ReadModel.Publish(AfterLossOf(sender.Name, member.Name));
+
+        _time.Advance(NotificationCoordinator.Every);
+        for (var turn = 0; turn < 12; turn++)
+        {
+            _time.Advance(NotificationCoordinator.Every);
+            await bench.UntilAsync("the deputy to answer", () =>
+            {
+                members.ForEach(Turn);
+                return members.Exists(member => member.Coordinator.Silence == TimeSpan.Zero);
+            });
+        }
+        Assert.Equal($"[pony] ALARM: mail is down; {sender.Name} stopped responding", NotificationText.Title(Assert.Single(_sent)));
     }
 
     [Fact]
@@ -227,6 +253,23 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
 
     private DecisionSnapshot Snapshot(ClusterState state) => new(
         state, JournalHead.Empty with { Index = _story.Index }, 0, new View { Self = SiteBench.A, Run = new AgentRun("run") }, [], null);
+
+    /// <summary>All three are hosts here. The lost one has run mail, and has been silent for an hour.</summary>
+    private DecisionSnapshot AfterLossOf(MemberName lost, MemberName self)
+    {
+        var config = _story.State.Config with
+        {
+            Hosts = All.ToImmutableSortedDictionary(host => host, _ => new HostConfig(1024, [])),
+            Vms = _story.State.Config.Vms.Remove(JournalStory.Lists),
+        };
+        var state = (_story.State with { Config = config })
+            .With(lost, host => host with { Joined = new(1) })
+            .With(JournalStory.Mail, vm => vm with { Owner = vm.Owner! with { Host = lost } });
+        var peers = All.ToImmutableSortedDictionary(
+            peer => peer, peer => new PeerView { Verdict = peer == lost ? Verdict.Silent : Verdict.Alive, Evidence = "" });
+        var view = new View { Self = self, Run = new("run"), Quorate = true, Peers = peers, Now = new(TimeSpan.TicksPerHour) };
+        return Snapshot(state) with { View = view };
+    }
 
     private Task<IReadOnlyList<RefusedRecipient>> SendAsync(string target, NotifyConfig way, Notice notice, CancellationToken cancel)
     {

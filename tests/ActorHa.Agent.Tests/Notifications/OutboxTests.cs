@@ -144,6 +144,21 @@ public sealed class OutboxTests : IDisposable
     }
 
     [Fact]
+    public async Task No_limit_delays_the_news_that_a_vm_is_down_and_older_news_does_not_follow_it()
+    {
+        var outbox = New();
+        for (var i = 0; i <= NotificationRateLimiter.Burst; i++)
+        {
+            outbox.Put([Notice($"mail runs {i}") with { Kind = NotificationKind.Recovery, Name = NotificationNames.Recovery }], ["ops"]);
+            await outbox.SendAsync(Ways, default);
+        }
+        Assert.Equal(1, outbox.Waiting);
+        outbox.Put([Notice("mail is down") with { Name = NotificationNames.VmDown }], ["ops"]);
+        await outbox.SendAsync(Ways, default);
+        Assert.Equal(("ops mail is down", 0), (_taken[^1], outbox.Waiting));
+    }
+
+    [Fact]
     public void A_summary_has_the_latest_state_of_each_alarm_and_is_no_alarm_when_all_have_ended()
     {
         Notice About(string topic, NotificationKind kind) => Notice($"{topic} {kind}") with { Topic = topic, Kind = kind };

@@ -49,6 +49,7 @@ public sealed class PulledCordTests(BmcOnlySite site, ITestOutputHelper output) 
         var phone = await browser.OpenAsync(Site.Description.Dashboards!.UrlOf(Survivor), Browser.Phone);
         foreach (var member in (string[])[Survivor, "witness"]) await Lab.CutAsync(member, "chassis");
         await Lab.PowerOffAsync("applejack");
+        var pulled = DateTimeOffset.UtcNow;
 
         await AllBeginWithAsync("pulled-cord", "Its BMC at 192.168.41.2 does not answer", "actorha fence confirm applejack");
         var guests = await Running.GetAsync<GuestListDto>(Survivor, ApiContract.Guests);
@@ -58,6 +59,9 @@ public sealed class PulledCordTests(BmcOnlySite site, ITestOutputHelper output) 
         await Running.AwaitAsync("a confirmation to be possible", IsPossibleAsync, TimeSpan.FromMinutes(3));
         Assert.True((await Running.PostAsync(Survivor, ApiContract.FenceConfirm, confirmation)).Accepted);
         await AllBeginWithAsync("confirmed", "4 VMs are back", "actorha power on applejack");
+        var down = Assert.Single(Notices(), notice => (string?)notice["name"] == "vm-down");
+        Assert.Contains("ALARM: lists, mail, monitor, tickets are down", (string?)down["title"]);
+        Say($"{down["member"]} has sent \"{down["title"]}\" after {((DateTimeOffset)down["at"]! - pulled).TotalSeconds:0} s");
         await phone.ClickAsync("[data-vm=mail] a");
         await Expect(phone.Locator("#settings")).ToContainTextAsync("mail.img");
         await browser.CheckAsync(phone, "guest");
@@ -93,6 +97,8 @@ public sealed class PulledCordTests(BmcOnlySite site, ITestOutputHelper output) 
         }
     }
 
-    private List<string> Bodies() =>
-        File.Exists(Site.Notified) ? [.. File.ReadLines(Site.Notified).Select(line => (string)JsonNode.Parse(line)!["body"]!)] : [];
+    private List<string> Bodies() => Notices().ConvertAll(notice => (string)notice["body"]!);
+
+    private List<JsonNode> Notices() =>
+        File.Exists(Site.Notified) ? [.. File.ReadLines(Site.Notified).Select(line => JsonNode.Parse(line)!)] : [];
 }

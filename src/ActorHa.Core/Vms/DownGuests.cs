@@ -1,0 +1,152 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>A guest that is down and needs a person.</summary>
+/// <param name="Vm">The guest.</param>
+/// <param name="LostHost">Its host, if that has stopped responding and is not proven off.</param>
+/// <param name="Because">Why it stays down, as a sentence.</param>
+public sealed record DownGuest(VmName Vm, MemberName? LostHost, string Because);
+
+/// <summary>Says which guests are down, and whether waiting will help. The status and the notifications ask it; no rule does.</summary>
+public static class DownGuests
+{
+    /// <summary>A wait that could still end by itself needs a person too after this time.</summary>
+    public static readonly TimeSpan OverdueAfter = TimeSpan.FromMinutes(2);
+
+    /// <summary>Nobody is called for an obstacle that ends within this time, such as a slow answer of a fence device.</summary>
+    public static readonly TimeSpan MinAge = TimeSpan.FromSeconds(10);
+
+    /// <summary>Each retry of a blocked start resets the guest's age, so they are counted. So many take about two minutes.</summary>
+    private const int OverdueTries = 40;
+
+    /// <summary>
+    /// The guests that are down and for which waiting will not help, as far as this member can tell. A person is called as soon as one
+    /// member names a guest. Without a quorum a member cannot know what runs, and names none.
+    /// </summary>
+    public static ImmutableArray<DownGuest> NeedingAPerson(ClusterState s, View v) =>
+        NeedingAPerson(s, v, ClusterDecider.Decide(s, v).Refusals);
+
+    /// <summary>The same for a caller that already has the rules' refusals for this state and view.</summary>
+    public static ImmutableArray<DownGuest> NeedingAPerson(ClusterState s, View v, IReadOnlyList<Refusal> refusals)
+    {
+        if (!v.Quorate || s.IsObserving || s.IsStopped) return [];
+        var down = ImmutableArray.CreateBuilder<DownGuest>();
+        foreach (var host in s.Config.Hosts.Keys)
+        {
+            var lost = LostWith(s, v, host);
+            if (lost.IsEmpty || WhyStuck(s, v, refusals, host) is not { } why) continue;
+            down.AddRange(lost.Select(vm => new DownGuest(vm, host, why)));
+        }
+        var mayGetAHost = MayGetAHost(s, v, refusals);
+        foreach (var alarm in refusals.Where(refusal => KeepsDown(s, v, refusal, mayGetAHost)).DistinctBy(refusal => refusal.Subject))
+            down.Add(new(new(alarm.Subject), null, alarm.Because));
+        return down.ToImmutable();
+    }
+
+    /// <summary>Whether the guest's host has stopped responding, and is not proven off.</summary>
+    public static bool IsLost(ClusterState s, View v, VmName vm)
+    {
+        if (!s.IsOwned(vm)) return false;
+        var host = s.Vm(vm).Owner!.Host;
+        return host != v.Self && v.Peer(host).Verdict is Verdict.Silent or Verdict.PoweredOff;
+    }
+
+    /// <summary>The guests that should run, and are lost with this host.</summary>
+    public static ImmutableArray<VmName> LostWith(ClusterState s, View v, MemberName host) =>
+        [.. s.Config.Vms.Keys.Where(vm => s.Vm(vm).Wanted && s.Owns(host, vm) && IsLost(s, v, vm))];
+
+    /// <summary>What will become of the guests that are lost with this host.</summary>
+    public static LostHostOutlook OutlookOf(ClusterState s, View v, IReadOnlyList<Refusal> refusals, MemberName host)
+    {
+        if (s.Maintenance is not null) return LostHostOutlook.Maintenance;
+        if (s.IsStopped) return LostHostOutlook.ClusterStopped;
+        var alarms = AlarmsOf(refusals, host).Select(alarm => alarm.Kind).ToList();
+        if (alarms.Contains(AlarmKind.NothingToRecover) || !LostWith(s, v, host).Any(s.MayMove)) return LostHostOutlook.TiedToHost;
+        if (!s.Host(host).IsClosed && alarms.Count > 0) return LostHostOutlook.NotFenced;
+        var isUnproven = alarms.Exists(kind => kind is AlarmKind.NotProvenOff or AlarmKind.NotProtected or AlarmKind.TwoProofs);
+        if (!isUnproven) return LostHostOutlook.AwaitsFence;
+        var isWatchdogEnough = s.Host(host).Watchdog is not null
+            && WatchdogProtection.WhyNoProof(s, host) is null
+            && !WatchdogRules.NeedsTwo(s, host);
+        return isWatchdogEnough ? LostHostOutlook.AwaitsWatchdog : LostHostOutlook.NeedsConfirmation;
+    }
+
+    /// <summary>The refusals that raise an alarm about a host.</summary>
+    public static IEnumerable<Refusal> AlarmsOf(IReadOnlyList<Refusal> refusals, MemberName host) =>
+        refusals.Where(refusal => refusal.Alarm && refusal.Subject == host.Value);
+
+    /// <summary>Whether a host that was proven off is on its way back.</summary>
+    public static bool IsBooting(ClusterState s, View v, MemberName host) =>
+        s.Host(host) is { Drill: not null } or { PowerOn: not null }
+        || v.Peer(host).Power == Power.On
+        || WatchdogProtection.IsAllOf(s.Config.Hosts[host]);
+
+    /// <summary>Why the guests of a lost host need a person; null while waiting may help.</summary>
+    private static string? WhyStuck(ClusterState s, View v, IReadOnlyList<Refusal> refusals, MemberName host)
+    {
+        var silence = v.Now - v.HeardOf(v.Peer(host));
+        if (silence < MinAge) return null;
+        var brake = AlarmsOf(refusals, host).FirstOrDefault(alarm => alarm.Kind == AlarmKind.Brake);
+        var watchdogWait = s.Host(host).Watchdog is null ? TimeSpan.Zero : WatchdogProtection.ExpectedWait(s, host);
+        return OutlookOf(s, v, refusals, host) switch
+        {
+            LostHostOutlook.Maintenance => "nothing fails over during maintenance",
+            LostHostOutlook.TiedToHost when SeemsWithoutPower(s, v, host) => $"what {host} had may run nowhere else",
+            LostHostOutlook.NotFenced when brake is not null && v.IsHost => brake.Because,
+            LostHostOutlook.NeedsConfirmation when HasEachLevelHadItsTime(s, v, host) =>
+                $"{host} cannot be proven off: disconnect it from power, then run actorha fence confirm {host}",
+            _ when silence >= OverdueAfter + watchdogWait => $"{host} has been silent for more than {Spans.Of(OverdueAfter)}",
+            _ => null,
+        };
+    }
+
+    /// <summary>A witness does not read the power. A host that this agent has never heard may be starting after a power failure.</summary>
+    private static bool SeemsWithoutPower(ClusterState s, View v, MemberName host) =>
+        v.IsHost && v.Peer(host).EverHeard && !IsBooting(s, v, host);
+
+    private static bool HasEachLevelHadItsTime(ClusterState s, View v, MemberName host) =>
+        s.Host(host).Request is { } request && v.SinceLearned(request.Index) >= MinAge * s.Config.Hosts[host].Fencing.Length;
+
+    /// <summary>Whether a refusal is the alarm of a guest that needs a person, although its host is not lost.</summary>
+    private static bool KeepsDown(ClusterState s, View v, Refusal refusal, bool mayGetAHost)
+    {
+        var vm = new VmName(refusal.Subject);
+        if (!s.Config.Vms.ContainsKey(vm) || !s.Vm(vm).Wanted || IsLost(s, v, vm)) return false;
+        var state = s.Vm(vm);
+        if (s.PhaseOf(vm) == VmPhase.Active) return state.Health?.Failure is { } failure && StaysFailed(v, refusal, failure);
+        var age = v.SinceLearned(state.Since);
+        var isOverdue = age >= OverdueAfter || v.Vms.GetValueOrDefault(vm)?.Blocked >= OverdueTries;
+        return refusal.Kind switch
+        {
+            AlarmKind.VmFailed or AlarmKind.VmDestroyed or AlarmKind.VmDoesNotEnd => age >= MinAge,
+            AlarmKind.VmWaits when !s.IsOwned(vm) && !mayGetAHost => age >= MinAge,
+            AlarmKind.VmWaits or AlarmKind.VmSearch or AlarmKind.VmDisks or AlarmKind.JournalPutBack => isOverdue,
+            _ => false,
+        };
+    }
+
+    private static bool StaysFailed(View v, Refusal refusal, GuestFailure failure) => refusal.Kind switch
+    {
+        AlarmKind.GuestFailed => v.SinceLearned(failure.Index) >= MinAge,
+        // The storage may only be restarting.
+        AlarmKind.StorageLost => v.SinceLearned(failure.Index) >= OverdueAfter,
+        _ => false,
+    };
+
+    /// <summary>Whether a host or its memory may become available without a person. A witness cannot see a host boot.</summary>
+    private static bool MayGetAHost(ClusterState s, View v, IReadOnlyList<Refusal> refusals)
+    {
+        var isMemoryFreed = s.Config.Vms.Keys.Any(vm => s.PhaseOf(vm) == VmPhase.Stopping);
+        return !v.IsHost || isMemoryFreed || s.Config.Hosts.Keys.Any(host => MayReturn(s, v, refusals, host));
+    }
+
+    private static bool MayReturn(ClusterState s, View v, IReadOnlyList<Refusal> refusals, MemberName host)
+    {
+        var state = s.Host(host);
+        if (host == v.Self || v.Peer(host).IsHeard) return !state.IsFit || state.Leaving;
+        // A refusal without an alarm is temporary, such as the wait before a power-on by policy.
+        var isAwaited = refusals.Any(refusal => refusal.Subject == host.Value && !refusal.Alarm);
+        return isAwaited || !SeemsWithoutPower(s, v, host);
+    }
+}
