@@ -15,11 +15,15 @@ internal sealed class Ring(StandInNode node)
 
     private string Expected => Path.Combine(node.Ring, "expected");
 
+    private string Lowered => Path.Combine(node.Ring, $"lowered.{node.Name}");
+
     /// <summary>Beats for as long as the process lives.</summary>
     internal void Join()
     {
         // Runtime only: it is normal again when nodes rejoin.
         File.Delete(Expected);
+        File.Delete(Lowered);
+        File.Delete(node.QDeviceDaemonStopped);
         var file = new FileStream(BeatOf(node.Name), FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
         Beat(file);
         new Thread(() =>
@@ -42,14 +46,31 @@ internal sealed class Ring(StandInNode node)
     }
 
     /// <summary>By the newest ring: the flag that <c>qm start</c> looks at.</summary>
-    internal bool IsQuorate
+    internal bool IsQuorate => !File.Exists(node.CorosyncStopped) && TotalVotes >= Quorum;
+
+    internal int LiveNodes => node.Nodes.Count(n => !IsDown(n));
+
+    internal int TotalVotes => LiveNodes + (DeviceVotesHere ? 1 : 0);
+
+    /// <summary>The expected votes are never fewer than those of the live nodes and the device, even a dead one.</summary>
+    internal int Quorum => (Math.Max(ExpectedVotes, LiveNodes + DeviceVotes) / 2) + 1;
+
+    internal bool DeviceVotesHere => node.HasWitness && !File.Exists(node.QDeviceDead) && !File.Exists(node.QDeviceDaemonStopped);
+
+    /// <summary>Whether this node's <c>quorum.device.votes</c> is 0.</summary>
+    internal bool IsLowered => File.Exists(Lowered);
+
+    /// <summary>A node that joins brings the device's vote back into the count, but not into this node's setting.</summary>
+    private int DeviceVotes => node.HasWitness && (!IsLowered || LiveNodes > 1) ? 1 : 0;
+
+    /// <summary>Any change resets the expected votes, and a vote of 0 ends the device's daemon.</summary>
+    internal void SetDeviceVote(bool isLowered)
     {
-        get
-        {
-            if (File.Exists(node.CorosyncStopped)) return false;
-            var votes = node.Nodes.Count(n => Silence(n) < node.StandstillMs) + (node.HasWitness ? 1 : 0);
-            return votes * 2 > ExpectedVotes;
-        }
+        File.Delete(Expected);
+        File.Delete(Lowered);
+        if (!isLowered) return;
+        File.WriteAllText(Lowered, "");
+        File.WriteAllText(node.QDeviceDaemonStopped, "");
     }
 
     /// <summary>Whether the others have given up on a node.</summary>
@@ -57,7 +78,7 @@ internal sealed class Ring(StandInNode node)
 
     private int ExpectedVotes => File.Exists(Expected)
         ? int.Parse(File.ReadAllText(Expected), CultureInfo.InvariantCulture)
-        : node.Nodes.Count + (node.HasWitness ? 1 : 0);
+        : node.Nodes.Count + DeviceVotes;
 
     /// <summary><c>pvecm expected N</c>.</summary>
     internal void Expect(int votes) => File.WriteAllText(Expected, votes.ToString(CultureInfo.InvariantCulture));

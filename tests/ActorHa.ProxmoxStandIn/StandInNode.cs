@@ -99,7 +99,11 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
         File.WriteAllText(Path.Combine(Tree, "corosync.conf"), Corosync());
         var description = Path.Combine(folder, "node.json");
         File.WriteAllText(description, JsonSerializer.Serialize(this));
-        string[] programs = ["qm", "vzdump", "qmrestore", "api", "pvecm", "pvesr", "pvesm", "ha-manager", "node", "send-away", "on-node"];
+        string[] programs =
+        [
+            "qm", "vzdump", "qmrestore", "api", "pvecm", "pvesr", "pvesm", "ha-manager", "node", "send-away", "on-node",
+            "corosync-cmapctl", "corosync-quorumtool", "qdevice-unit",
+        ];
         var call = $"#!/bin/sh\nexec '{Programs.DotNet}' '{Programs.Self}' '{description}'";
         foreach (var program in programs) Programs.Write(Path.Combine(folder, program), $"{call} {program} \"$@\"\n");
         ContainerPrograms.Install(this, folder);
@@ -107,6 +111,12 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
 
     /// <summary>While this file exists, the node's corosync is stopped.</summary>
     public string CorosyncStopped => Path.Combine(Ring, $"stopped.{Name}");
+
+    /// <summary>While this file exists, the QDevice's server is dead.</summary>
+    public string QDeviceDead => Path.Combine(Ring, "qdevice-dead");
+
+    /// <summary>While this file exists, the node's corosync-qdevice is stopped.</summary>
+    public string QDeviceDaemonStopped => Path.Combine(Ring, $"qdevice-stopped.{Name}");
 
     /// <summary>The parts of <c>corosync.conf</c> that say who has a vote.</summary>
     private string Corosync()

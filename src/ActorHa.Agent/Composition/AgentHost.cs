@@ -61,7 +61,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         _cluster = new ClusterModule(_agent);
         _notifications = new NotificationModule(_agent);
         SetupModule.Register(_agent, _heartbeats);
-        DoctorModule.Register(_agent, _cluster);
+        DoctorModule.Register(_agent, _cluster, vms);
         HookModule.Register(_agent, _cluster);
         HealthModule.Register(_agent, vms);
         _agent.Jobs.Add("failover rehearsal", FailoverRehearsal.RunAsync);

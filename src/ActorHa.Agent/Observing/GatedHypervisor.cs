@@ -10,7 +10,7 @@ namespace ActorHa.Agent.Observing;
 /// </summary>
 internal sealed class GatedHypervisor
     : IHypervisor, IKnowsVms, IKnowsHosts, IDescribesVms, IFollowsDisks, IFollowsOperations, IMigratesVms, IObservesVms,
-        IChecksGuests, IUsesStorage, IReplicatesDisks
+        IChecksGuests, IUsesStorage, IReplicatesDisks, IHasQuorumDevice
 {
     private static readonly Task<IReadOnlyList<VmDescription>> Nothing = Task.FromResult<IReadOnlyList<VmDescription>>([]);
     private static readonly Task<ProbeAnswer> CannotCheck = Task.FromResult(new ProbeAnswer(ProbeOutcome.Unknown, "the driver cannot"));
@@ -126,6 +126,12 @@ internal sealed class GatedHypervisor
         _gate.IsOpen && _inner is IReplicatesDisks replicates
             ? replicates.ReplicateAsync(vm, order, cancel)
             : Task.FromResult(new ReplicationAnswer(ActionGate.Refusal));
+
+    public Task<(DeviceVote Vote, bool IsMissing)> LookAtDeviceAsync(CancellationToken cancel) =>
+        (_inner as IHasQuorumDevice)?.LookAtDeviceAsync(cancel) ?? Task.FromResult((DeviceVote.NeverLowered, false));
+
+    public Task RestoreVoteAsync(bool isOtherHostRunning, CancellationToken cancel) =>
+        _gate.IsOpen && _inner is IHasQuorumDevice device ? device.RestoreVoteAsync(isOtherHostRunning, cancel) : Task.CompletedTask;
 
     public LiveDisks? DisksOf(VmName vm) => (_inner as IFollowsDisks)?.DisksOf(vm);
 

@@ -3,6 +3,7 @@ using System.Net.NetworkInformation;
 using ActorHa.Agent.Clustering;
 using ActorHa.Agent.Guests;
 using ActorHa.Agent.Modules;
+using ActorHa.Agent.Vms;
 using ActorHa.Agent.Watching;
 using ActorHa.Core;
 using ActorHa.Hooks;
@@ -18,10 +19,10 @@ public static class DoctorModule
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10), UntilFirst = TimeSpan.FromSeconds(1);
 
     /// <summary>Registers its job. The checks run in the background because a cluster's file system may hang.</summary>
-    public static void Register(AgentContext agent, ClusterModule cluster)
+    public static void Register(AgentContext agent, ClusterModule cluster, VmModule vms)
     {
         IReadOnlyList<FindingDto>? findings = null;
-        cluster.LocalStatus.Findings = () => findings;
+        cluster.LocalStatus.Findings = () => findings is null ? null : [.. findings, .. vms.QuorumDevice?.Findings ?? []];
         var card = new Lazy<string?>(() => InterfaceOf(agent.Settings.Heartbeat.Listen.Address));
         agent.Jobs.Add("machine checks", async stop =>
         {

@@ -23,6 +23,12 @@ public sealed class VmModule
                 "storage", new StorageMonitor(self, storage, agent.ReadModel, agent.Commands.Tell, TimeProvider.System).RunAsync);
         }
 
+        if (hypervisor is IHasQuorumDevice device)
+        {
+            QuorumDevice = new(device, () => agent.ReadModel.Now is { } now ? (now.State, now.View) : null, agent.Commands.Tell);
+            agent.Jobs.Add("quorum device", QuorumDevice.RunAsync);
+        }
+
         var prerequisites = new VmPrerequisiteMonitor(self, hypervisor, agent.ReadModel, agent.Commands.Tell, TimeProvider.System);
         var failover = Failover = new FailoverCheck(self, hypervisor, agent.ReadModel, TimeProvider.System) { Tell = agent.Commands.Tell };
         var edits = new LibvirtEditFollower(
@@ -36,6 +42,9 @@ public sealed class VmModule
 
     /// <summary>Knows what this host lacks for a failover; null on a witness.</summary>
     public FailoverCheck? Failover { get; }
+
+    /// <summary>Knows whether Proxmox VE's QDevice votes here; null on a witness.</summary>
+    public QuorumDeviceMonitor? QuorumDevice { get; }
 
     /// <summary>Says what may be done to the VMs' storage.</summary>
     public StorageAuthority Storage { get; }

@@ -105,19 +105,11 @@ internal sealed class ForcedMemberRemoval(CommandContext call, SetupMachine mach
         {
             // Proxmox VE has kept the definitions. All that it would get back is onboot.
             if (!areOthersOff) return;
-            GetProxmoxQuorum(settings, state.Config, proxmoxNodes);
+            ProxmoxQuorumStep.Run(machine, settings, state, call.Cancel);
             machine.Print($"To run a guest of another node here, move its file to {Path.Combine(proxmoxNodes, settings.Name.Value)}.");
         }
 
         foreach (var left in await GiveBackAsync(settings, state)) machine.Print($"Not given back: {left}");
-    }
-
-    /// <summary>The operator has confirmed only ActorHa's hosts as off, and Proxmox VE's cluster may have other nodes.</summary>
-    private void GetProxmoxQuorum(MemberSettings settings, ClusterConfig config, string nodes)
-    {
-        var hasOtherNodes = Directory.GetDirectories(nodes).Any(node => !config.Hosts.ContainsKey(new(Path.GetFileName(node))));
-        if (hasOtherNodes) machine.Print("If Proxmox VE has no quorum, and all its other nodes are off, run pvecm expected 1.");
-        else if (machine.Run(settings.Proxmox.Pvecm, "expected", "1") is { } why) machine.Print($"pvecm expected 1 has failed: {why}");
     }
 
     /// <summary>Drives the hypervisors as the agent does after <c>actorha unprotect</c>. Returns what is left.</summary>

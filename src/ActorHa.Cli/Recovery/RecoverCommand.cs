@@ -41,8 +41,10 @@ internal sealed class RecoverCommand(CommandContext call, SetupMachine machine)
         await journal.PrepareAsync(first);
         await SwitchAsync(settings, state.Config, others, journal);
         machine.Print($"{settings.Cluster} is recovered on {settings.Name}. The former journal is kept in {journal.Former}.");
+        var hasProxmoxQuorum = ProxmoxQuorumStep.Run(machine, settings, state, call.Cancel);
         PrintNextSteps(first.State);
-        return await WaitForGuestsAsync(first.State);
+        var exitCode = await WaitForGuestsAsync(first.State);
+        return hasProxmoxQuorum ? exitCode : ExitCodes.NeedsAttention;
     }
 
     /// <summary>
@@ -89,9 +91,6 @@ internal sealed class RecoverCommand(CommandContext call, SetupMachine machine)
     {
         machine.Print("Nothing can fail over until you have replaced the other members, one after the other:");
         foreach (var member in LostMembers.Of(s)) machine.Print($"  actorha member replace {member}");
-        if (machine.IsProxmox)
-            machine.Print("Proxmox VE has its own quorum. The agent runs pvecm expected 1 before it starts a guest. "
-                + "If that cluster has nodes that are not ActorHa's hosts, make sure that they are off, and run it yourself.");
     }
 
     private async Task<int> WaitForGuestsAsync(ClusterState s)
@@ -109,7 +108,8 @@ internal sealed class RecoverCommand(CommandContext call, SetupMachine machine)
         machine.Print($"Stopped guests start in {Spans.Of(lifetime)}, when no earlier power-off command can take effect any more.");
         machine.Print("That also happens if you interrupt this command now.");
         var down = await WatchAsync(lifetime + StartTimeout);
-        foreach (var vm in down) machine.Print($"{vm.Name} is not running: {vm.Reason}");
+        foreach (var vm in down)
+            machine.Print($"{vm.Name} is not running: {(string.IsNullOrEmpty(vm.Reason) ? "see actorha history" : vm.Reason)}");
         return down.Count == 0 ? ExitCodes.Ok : ExitCodes.NeedsAttention;
     }
 

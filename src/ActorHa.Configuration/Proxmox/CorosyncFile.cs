@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 
 namespace ActorHa.Configuration.Proxmox;
@@ -13,6 +14,7 @@ public sealed partial class CorosyncFile
 {
     private readonly List<(int Line, List<(string Key, string Value)> Settings)> _nodes = [];
     private bool _hasDevice;
+    private int? _deviceVotes;
     private bool _isTwoNode;
 
     /// <summary>Parses any text.</summary>
@@ -50,10 +52,14 @@ public sealed partial class CorosyncFile
     /// <summary>Two nodes and no QDevice: when either is off, the other has no quorum.</summary>
     public bool NeedsBothNodes => Nodes.Count == 2 && !_hasDevice && !_isTwoNode;
 
+    /// <summary>The QDevice's votes, which by default are one fewer than the nodes; 0 without a QDevice.</summary>
+    public int DeviceVotes => _hasDevice ? _deviceVotes ?? Math.Max(Nodes.Count - 1, 0) : 0;
+
     private void Read(string block, string key, string value, int line)
     {
         if ((block, key) == ("totem", "cluster_name")) (Name, NameLine) = (value, line);
         if ((block, key) == ("quorum", "two_node")) _isTwoNode = value == "1";
+        if ((block, key) == ("device", "votes") && int.TryParse(value, CultureInfo.InvariantCulture, out var votes)) _deviceVotes = votes;
         if (block == "node") _nodes[^1].Settings.Add((key, value));
     }
 

@@ -9,11 +9,13 @@ namespace ActorHa.Drivers.Hypervisors;
 internal static class BackendRegistry
 {
     /// <summary>Creates all backends. No hypervisor is contacted yet, so none has to be installed.</summary>
-    internal static IReadOnlyList<IHypervisorBackend> Make(HypervisorOptions options) =>
+    internal static IReadOnlyList<IHypervisorBackend> Make(HypervisorOptions options) => Make(options, new QDeviceControl(options));
+
+    private static IHypervisorBackend[] Make(HypervisorOptions options, QDeviceControl device) =>
     [
         new QemuBackend(options.Qemu),
         new LibvirtBackend(options.Libvirt, options.Qemu.Host, options.Qemu.RuntimeDirectory),
-        new ProxmoxVmBackend(options),
-        new ContainerBackend(options),
+        new ProxmoxVmBackend(options, device),
+        new ContainerBackend(options, device),
     ];
 }

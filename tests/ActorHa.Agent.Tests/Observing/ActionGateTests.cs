@@ -34,7 +34,7 @@ public sealed class ActionGateTests : IDisposable
             Assert.Equal(["inspect"], await TryEverythingAsync());
         }
         _gate.Follow(Self, Protected);
-        Assert.Equal(["off", "on", "check", "start", "stop", "describe", "open"], await TryEverythingAsync());
+        Assert.Equal(["off", "on", "check", "start", "stop", "describe", "vote", "open"], await TryEverythingAsync());
     }
 
     [Theory]
@@ -106,11 +106,12 @@ public sealed class ActionGateTests : IDisposable
         await _parts.Hypervisor!.StartAsync(new(Mail, Epoch.None, ""), default);
         await _parts.Hypervisor.StopAsync(Mail, default, default);
         await ((IDescribesVms)_parts.Hypervisor).DescribeAsync(default);
+        await ((IHasQuorumDevice)_parts.Hypervisor).RestoreVoteAsync(true, default);
         Record.Exception(Watchdog.Open);
         return _drivers.Calls;
     }
 
-    private sealed class Drivers : IHypervisor, IKnowsVms, IDescribesVms, IFenceDevice, IWatchdogDevice
+    private sealed class Drivers : IHypervisor, IKnowsVms, IDescribesVms, IHasQuorumDevice, IFenceDevice, IWatchdogDevice
     {
         private bool _isCurrent;
 
@@ -153,6 +154,10 @@ public sealed class ActionGateTests : IDisposable
 
         public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> macs, TimeSpan time, CancellationToken cancel) =>
             Note<ProtectionCheck>("inspect");
+
+        public Task RestoreVoteAsync(bool isOtherHostRunning, CancellationToken cancel) => Note<bool>("vote");
+
+        public Task<(DeviceVote Vote, bool IsMissing)> LookAtDeviceAsync(CancellationToken cancel) => throw new NotSupportedException();
 
         public WatchdogFacts Open()
         {

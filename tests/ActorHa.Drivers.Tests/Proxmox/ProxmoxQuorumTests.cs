@@ -41,6 +41,52 @@ public sealed class ProxmoxQuorumTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_dead_qdevice_loses_its_vote_only_with_current_proof_and_gets_it_back_from_the_next_agent()
+    {
+        await using var cluster = new StandInCluster();
+        var vm = cluster.Add("hosta");
+        var agent = cluster.Agent("hostb", [vm]);
+        Assert.Equal((DeviceVote.Unconfirmed, false), await agent.LookAtDeviceAsync(None));
+        await File.WriteAllTextAsync(cluster.NodeOf("hostb").QDeviceDead, "");
+        Assert.Equal((DeviceVote.Unconfirmed, true), await agent.LookAtDeviceAsync(None));
+        Assert.Equal("", await LacksAsync(agent, vm));
+
+        cluster.CutPower("hosta");
+        await cluster.QuorumLostAsync("hostb");
+        Assert.True((await agent.StartAsync(Order(vm, 7), None)).IsBlocked);
+        cluster.Prove(agent, off: "hosta");
+        agent.Confirm(false);
+        Assert.True((await agent.StartAsync(Order(vm, 7), None)).IsBlocked);
+        Assert.Equal(DeviceVote.Unconfirmed, (await agent.LookAtDeviceAsync(None)).Vote);
+
+        agent.Confirm(true);
+        await StartAsync(agent, vm, 7);
+        await Bench.UntilAsync(() => cluster.StandsOn("hostb", vm.Id));
+        var next = cluster.Agent("hostb", [], off: "hosta");
+        await next.RestoreVoteAsync(isOtherHostRunning: false, None);
+        Assert.Equal(DeviceVote.Lowered, (await next.LookAtDeviceAsync(None)).Vote);
+
+        cluster.GivePower("hosta");
+        File.Delete(cluster.NodeOf("hostb").QDeviceDead);
+        await next.RestoreVoteAsync(isOtherHostRunning: false, None);
+        Assert.Equal((DeviceVote.Unconfirmed, false), await next.LookAtDeviceAsync(None));
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_dead_qdevice_is_known_to_prevent_a_failover_that_would_leave_two_nodes()
+    {
+        await using var cluster = new StandInCluster(true, "hosta", "hostb", "hostc");
+        var (vm, own) = (cluster.Add("hosta"), cluster.Add("hostb"));
+        var agent = cluster.Agent("hostb", [vm, own]);
+        await agent.LookAtDeviceAsync(None);
+        Assert.Equal("", await LacksAsync(agent, vm));
+        await File.WriteAllTextAsync(cluster.NodeOf("hostb").QDeviceDead, "");
+        await agent.LookAtDeviceAsync(None);
+        Assert.Equal("a QDevice that votes (pvecm status)", await LacksAsync(agent, vm));
+        Assert.Equal("", await LacksAsync(agent, own));
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
     public async Task A_blocked_start_succeeds_when_the_other_node_returns()
     {
         await using var cluster = new StandInCluster(hasWitness: false);

@@ -17,6 +17,22 @@ public sealed class LastHostTests(ITestOutputHelper output) : InstalledSiteTests
     [SiteFact(ProxmoxSite.Programs + " script")]
     public Task With_Proxmox_one_command_brings_the_guests_back_and_returning_members_stay_out() => RecoverAsync("proxmox");
 
+    [SiteFact(ProxmoxSite.Programs + " script")]
+    public async Task Proxmox_gets_its_quorum_back_also_when_all_guests_already_run_on_the_last_host()
+    {
+        await BootAsync("proxmox");
+        await ProtectAsync();
+        var guests = await GuestProcessesAsync("applejack");
+        await PowerOffAsync("witness", "rainbowdash");
+        await StatusAsync("applejack", "the advice", status => status.RecoveryAdvice is not null);
+        await Site.AwaitAsync("Proxmox to lose its quorum", async () => !await HasProxmoxQuorumAsync("applejack"), Generous);
+
+        var (code, text) = await Terminal.AnswerAsync("applejack", "cluster recover", "rainbowdash");
+        Assert.True(code == 0, text);
+        Assert.True(await HasProxmoxQuorumAsync("applejack"));
+        Assert.Equal(guests, await GuestProcessesAsync("applejack"));
+    }
+
     private async Task RecoverAsync(string hypervisor)
     {
         await BootAsync(hypervisor);

@@ -103,6 +103,9 @@ public abstract class InstalledSiteTests(ITestOutputHelper output) : IAsyncLifet
         await UseStandInAsync(member);
     }
 
+    protected async Task<bool> HasProxmoxQuorumAsync(string host) =>
+        (await Terminal.ShellAsync(host, $"{_proxmox!.ProgramsOf(host)}/pvecm status")).Contains("Yes", StringComparison.Ordinal);
+
     protected Task LibvirtAnswersAsync(string host) =>
         Site.AwaitAsync("libvirtd to answer", async () => (await Terminal.ExecuteAsync(host, "virsh -q list")).Code == 0, Generous);
 
@@ -112,12 +115,14 @@ public abstract class InstalledSiteTests(ITestOutputHelper output) : IAsyncLifet
     protected async Task PowerOnAsync(params IReadOnlyList<string> members)
     {
         foreach (var member in members) Say((await Lab.PowerOnAsync(member)).Text);
+        if (_proxmox is not null && members.Contains("witness")) File.Delete(_proxmox.Node(Hosts[0]).QDeviceDead);
         foreach (var member in members) await Terminal.BootedAsync(member);
     }
 
     protected async Task PowerOffAsync(params IReadOnlyList<string> members)
     {
         foreach (var member in members) Say((await Lab.PowerOffAsync(member)).Text);
+        if (_proxmox is not null && members.Contains("witness")) await File.WriteAllTextAsync(_proxmox.Node(Hosts[0]).QDeviceDead, "");
     }
 
     /// <summary>The IDs of the guests' processes on a host.</summary>
@@ -166,11 +171,9 @@ public abstract class InstalledSiteTests(ITestOutputHelper output) : IAsyncLifet
         await StatusAsync(member, "quorum", status => status is { Quorate: true, ConfigNumber: > 0 });
     }
 
-    /// <summary>The files of a <see cref="ProxmoxSite"/>. Without a QDevice, one host alone has no quorum in Proxmox VE either.</summary>
+    /// <summary>The files of a <see cref="ProxmoxSite"/>.</summary>
     private sealed class ProxmoxNodes : ProxmoxSite
     {
-        protected override bool HasQDevice => false;
-
         public string ProgramsOf(string host) => Path.Combine(Home, host);
 
         public void Install(SiteDescription site) => Describe(site);

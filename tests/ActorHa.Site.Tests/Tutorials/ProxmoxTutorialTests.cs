@@ -84,7 +84,7 @@ public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : TutorialSit
         await Console.ShellAsync(host, $"""
             cd {Shared}/{host}
             sed -i "s|^exec '[^']*' '{StandIn}'|exec {Shared}/programs/dotnet {Shared}/programs/{Path.GetFileName(StandIn)}|" *
-            cp qm pvecm pvesm pvesr ha-manager /usr/sbin
+            cp qm pvecm pvesm pvesr ha-manager corosync-cmapctl corosync-quorumtool /usr/sbin
             mkdir -p /etc/pve /var/lib/vz/snippets
             cat >/etc/systemd/system/pve-cluster.service <<END
             [Service]

@@ -49,7 +49,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     private DelegatedStart _starts = null!;
     private IVmProcessMonitor _processes = null!;
 
-    protected ProxmoxBackend(HypervisorOptions options, ProxmoxGuestKind kind)
+    protected ProxmoxBackend(HypervisorOptions options, ProxmoxGuestKind kind, QDeviceControl device)
     {
         _options = options.Proxmox;
         _self = options.Qemu.Host;
@@ -62,7 +62,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         _work = new ProcessScanner<ProxmoxTaskProcess>(
             ProxmoxTaskProcess.Now, () => ProxmoxTaskProcess.OfPerl(ProcessTable.ReadFile), _options.CallTimeout);
         _programs = new ProxmoxProgramRunner(Path.Combine(options.Qemu.RuntimeDirectory, ".proxmox"));
-        _quorum = new ProxmoxQuorumControl(_files, _hosts, _self, _options.WriteTimeout, Pvecm, options.Log);
+        _quorum = new ProxmoxQuorumControl(_files, _hosts, device, _self, _options.WriteTimeout, Pvecm, options.Log);
         _relocator = new VmConfigRelocator(_files, _quorum, _self, _options.WriteTimeout, options.Log);
         // Asked on a start's own thread.
         ProxmoxTaskProcess? Worker(string id, VmFile file) => WorkerAsync(id, file, CancellationToken.None).GetAwaiter().GetResult();
@@ -105,7 +105,11 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
 
     public void Know(IReadOnlyDictionary<VmName, string> definitions) => _numbers.Know(definitions);
 
-    public void Confirm(bool isCurrent) => _numbers.Confirm(isCurrent);
+    public void Confirm(bool isCurrent)
+    {
+        _numbers.Confirm(isCurrent);
+        _hosts.IsCurrent = isCurrent;
+    }
 
     public void KnowHosts(IReadOnlyDictionary<MemberName, bool> hosts) => _hosts.Know(hosts);
 
@@ -272,7 +276,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
             // A configuration that is missing is missing everywhere, and the VM's description says so.
             if (_files.Find(definition) is not { } file) return "";
             if (!_files.HasOwnNode) return $"a Proxmox node named {_self}";
-            return string.Join(", ", _prerequisites.Missing(definition, file).Append(_quorum.Lack()).OfType<string>());
+            return string.Join(", ", _prerequisites.Missing(definition, file).Append(_quorum.Lack(file.Node)).OfType<string>());
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using ActorHa.Configuration.Proxmox;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
@@ -28,6 +29,12 @@ public sealed record ProxmoxOptions
 
     /// <summary>Within this time the firewall has loaded the rules of a VM that came to its node: it looks every 10 s.</summary>
     internal TimeSpan FirewallCycle { get; init; } = TimeSpan.FromSeconds(11);
+
+    /// <summary>A QDevice is first tried this long after its vote was lowered, so that the failover's starts are not disturbed.</summary>
+    internal TimeSpan DeviceTrialAfter { get; init; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>Makes the socket that asks whether the QDevice's server answers. Tests make it in another network.</summary>
+    internal Func<Socket> NewSocket { get; init; } = static () => new(SocketType.Stream, ProtocolType.Tcp);
 
     /// <summary>Proxmox's program for replication jobs.</summary>
     internal string Pvesr { get; init; } = "pvesr";

@@ -25,8 +25,8 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     private readonly ProxmoxProcessIdentifier _claims;
     private PausedGuestMonitor _guests = null!;
 
-    internal ProxmoxVmBackend(HypervisorOptions options)
-        : base(options, ProxmoxGuestKind.Vm) => _claims = new ProxmoxProcessIdentifier(_numbers);
+    internal ProxmoxVmBackend(HypervisorOptions options, QDeviceControl device)
+        : base(options, ProxmoxGuestKind.Vm, device) => _claims = new ProxmoxProcessIdentifier(_numbers);
 
     /// <inheritdoc/>
     public override void Begin(IVmProcessMonitor processes)

@@ -7,6 +7,14 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 internal sealed class HostFenceStates(MemberName self)
 {
     private volatile ImmutableDictionary<MemberName, bool> _over = ImmutableDictionary<MemberName, bool>.Empty;
+    private volatile bool _isCurrent;
+
+    /// <summary>See <see cref="Ports.IKnowsVms.Confirm"/>.</summary>
+    internal bool IsCurrent
+    {
+        get => _isCurrent;
+        set => _isCurrent = value;
+    }
 
     internal void Know(IReadOnlyDictionary<MemberName, bool> hosts) => _over = hosts.ToImmutableDictionary();
 

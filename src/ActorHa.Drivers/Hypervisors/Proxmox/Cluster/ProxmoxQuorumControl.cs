@@ -9,12 +9,19 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// </summary>
 /// <param name="files">Where quorum and nodes are read.</param>
 /// <param name="hosts">Knows which hosts are proven off.</param>
+/// <param name="device">Changes the QDevice's vote.</param>
 /// <param name="self">This host.</param>
 /// <param name="timeout">How long quorum may take to return.</param>
 /// <param name="pvecm">Runs <c>pvecm</c> with these arguments; null, or its error.</param>
 /// <param name="log">The log.</param>
 internal sealed class ProxmoxQuorumControl(
-    ProxmoxClusterFiles files, HostFenceStates hosts, MemberName self, TimeSpan timeout, Func<string[], string?> pvecm, Action<string> log)
+    ProxmoxClusterFiles files,
+    HostFenceStates hosts,
+    QDeviceControl device,
+    MemberName self,
+    TimeSpan timeout,
+    Func<string[], string?> pvecm,
+    Action<string> log)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
@@ -34,10 +41,11 @@ internal sealed class ProxmoxQuorumControl(
         return !others.TrueForAll(hosts.IsProvenOff) && !IsCorosyncDown();
     }
 
-    /// <summary>Names what Proxmox lacks here to start any VM; null if it has quorum or may take it.</summary>
-    internal string? Lack()
+    /// <summary>Names what Proxmox lacks here to start a VM; null if it has quorum or may take it.</summary>
+    /// <param name="home">The node that has the VM, and whose vote a failover would lack.</param>
+    internal string? Lack(MemberName home)
     {
-        if (HasQuorum()) return null;
+        if (HasQuorum()) return NeedsDeviceWithout(home) ? "a QDevice that votes (pvecm status)" : null;
         if (IsCorosyncDown()) return "a running corosync (systemctl status corosync)";
         return MayRunAlone() ? null : "quorum in Proxmox (pvecm status)";
     }
@@ -58,6 +66,9 @@ internal sealed class ProxmoxQuorumControl(
     {
         if (HasQuorum()) return null;
         if (!MayRunAlone()) return IsCorosyncDown() ? CorosyncDown : Waiting();
+        if (files.Corosync().DeviceVotes > 0 && LowerDeviceVote() is { } notLowered) return notLowered;
+        if (HasQuorum()) return null;
+        if (!MayRunAlone()) return Waiting();
         var error = pvecm(["expected", "1"]);
         if (SaysCorosyncIsDown(error)) return CorosyncDown;
         var refused = error is null ? "" : $", which failed: {error}";
@@ -69,6 +80,54 @@ internal sealed class ProxmoxQuorumControl(
         }
 
         return null;
+    }
+
+    /// <summary>See <see cref="Ports.IHasQuorumDevice.LookAtDeviceAsync"/>.</summary>
+    internal (DeviceVote Vote, bool IsMissing) LookAtDevice()
+    {
+        if (!files.IsInstalled || files.Corosync().DeviceVotes == 0) return (DeviceVote.NeverLowered, false);
+        var status = device.Look();
+        var vote = status switch
+        {
+            { IsLowered: true } => DeviceVote.Lowered,
+            // A reload has put the vote back, and it is about to be lowered again.
+            { Nodes: 1, IsQuorate: false } when device.IsChanged => DeviceVote.Lowered,
+            _ when hosts.IsCurrent && OtherNodes()?.TrueForAll(hosts.Has) != true => DeviceVote.NeverLowered,
+            { Nodes: 1, IsQuorate: true, DeviceVotesHere: true } => DeviceVote.Confirmed,
+            _ => DeviceVote.Unconfirmed,
+        };
+        return (vote, status is { DeviceVotesHere: false });
+    }
+
+    /// <summary>See <see cref="Ports.IHasQuorumDevice.RestoreVoteAsync"/>.</summary>
+    internal void RestoreVote(bool isOtherHostRunning)
+    {
+        if (device.IsChanged && files.Corosync().DeviceVotes is > 0 and var votes) device.Restore(votes, isOtherHostRunning, MayLowerVote);
+    }
+
+    private StartRefusal? LowerDeviceVote()
+    {
+        if (!hosts.IsCurrent) return new StartRefusal($"{NoQuorum}, and neither has ActorHa") { IsBlocked = true };
+        try
+        {
+            device.Lower(MayLowerVote);
+            return null;
+        }
+        catch (IOException e)
+        {
+            return new StartRefusal($"{NoQuorum}, and the QDevice's vote cannot be lowered: {e.Message}");
+        }
+    }
+
+    /// <summary>A member without ActorHa's quorum could not tell the others, and would not learn that a host has returned.</summary>
+    private bool MayLowerVote() => hosts.IsCurrent && MayRunAlone();
+
+    /// <summary>Whether that node's death would cost the quorum for lack of the QDevice, and leave a node that is not proven off.</summary>
+    private bool NeedsDeviceWithout(MemberName home)
+    {
+        if (home == self || hosts.IsProvenOff(home)) return false;
+        if (device.Newest is not { DeviceVotesHere: false, SpareVotes: 0 } || files.Corosync().DeviceVotes == 0) return false;
+        return OtherNodes()?.TrueForAll(node => node == home || hosts.IsProvenOff(node)) != true;
     }
 
     private string NoQuorum => $"Proxmox starts nothing on {self}: it has no quorum";

@@ -33,8 +33,8 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     /// <summary>For each container whose unit was seen at rest, the last init before that; null = it had none.</summary>
     private readonly ConcurrentDictionary<string, int?> _atRestAfter = new();
 
-    internal ContainerBackend(HypervisorOptions options)
-        : base(options, ProxmoxGuestKind.Container)
+    internal ContainerBackend(HypervisorOptions options, QDeviceControl device)
+        : base(options, ProxmoxGuestKind.Container, device)
     {
         _groups = new(_options.ControlGroups);
         _units = new(_system, _options);
