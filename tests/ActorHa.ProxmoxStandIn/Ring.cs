@@ -76,12 +76,31 @@ internal sealed class Ring(StandInNode node)
     /// <summary>Whether the others have given up on a node.</summary>
     internal bool IsDown(string name) => Silence(name) >= node.StandstillMs;
 
-    private int ExpectedVotes => File.Exists(Expected)
-        ? int.Parse(File.ReadAllText(Expected), CultureInfo.InvariantCulture)
-        : node.Nodes.Count + DeviceVotes;
+    private int ExpectedVotes
+    {
+        get
+        {
+            try
+            {
+                if (File.Exists(Expected)) return int.Parse(File.ReadAllText(Expected), CultureInfo.InvariantCulture);
+            }
+            catch (FileNotFoundException)
+            {
+                // The expected votes have just been reset.
+            }
+
+            return node.Nodes.Count + DeviceVotes;
+        }
+    }
 
     /// <summary><c>pvecm expected N</c>.</summary>
-    internal void Expect(int votes) => File.WriteAllText(Expected, votes.ToString(CultureInfo.InvariantCulture));
+    internal void Expect(int votes)
+    {
+        // The node's file system reads it at any moment, and must never find it empty.
+        var written = $"{Expected}.{Environment.ProcessId}";
+        File.WriteAllText(written, votes.ToString(CultureInfo.InvariantCulture));
+        File.Move(written, Expected, overwrite: true);
+    }
 
     /// <summary>Waits until a write may be done; 0, or the error that it ends with.</summary>
     internal int AwaitWrite()

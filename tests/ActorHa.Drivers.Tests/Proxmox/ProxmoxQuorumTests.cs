@@ -87,6 +87,17 @@ public sealed class ProxmoxQuorumTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_crashed_cluster_file_system_is_not_taken_for_a_host_without_a_qdevice()
+    {
+        await using var cluster = new StandInCluster();
+        Assert.Equal((DeviceVote.NeverLowered, false), await cluster.Agent("no-proxmox", []).LookAtDeviceAsync(None));
+        var agent = cluster.Agent("hostb", []);
+        cluster.CutPower("hostb");
+        await Bench.UntilAsync(() => !Directory.Exists(cluster.NodeOf("hostb").Mount));
+        await Assert.ThrowsAsync<IOException>(() => agent.LookAtDeviceAsync(None));
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
     public async Task A_blocked_start_succeeds_when_the_other_node_returns()
     {
         await using var cluster = new StandInCluster(hasWitness: false);

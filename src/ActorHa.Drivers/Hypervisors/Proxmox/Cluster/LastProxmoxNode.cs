@@ -11,14 +11,13 @@ public static class LastProxmoxNode
     {
         var self = options.Qemu.Host;
         var files = new ProxmoxClusterFiles(options.Proxmox.Directory, self);
-        if (!files.IsInstalled) return null;
         var hosts = new HostFenceStates(self) { IsCurrent = true };
         hosts.Know(confirmedOff.ToDictionary(host => host, _ => true));
         var device = new QDeviceControl(options);
         var quorum = new ProxmoxQuorumControl(files, hosts, device, self, options.Proxmox.WriteTimeout, Pvecm, options.Log);
         try
         {
-            return quorum.Ensure(cancel)?.Why;
+            return files.IsKnownAbsent ? null : quorum.Ensure(cancel)?.Why;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -95,6 +95,10 @@ internal sealed class ProxmoxClusterFiles(string root, MemberName self)
     /// <summary>Whether this host has Proxmox VE at all.</summary>
     internal bool IsInstalled => Directory.Exists(root);
 
+    /// <summary>Whether this host is known to have no Proxmox VE. <see cref="IsInstalled"/> is also false after pmxcfs crashes.</summary>
+    /// <exception cref="IOException">The cluster file system cannot be read.</exception>
+    internal bool IsKnownAbsent => (int)new DirectoryInfo(root).Attributes == -1;
+
     /// <summary>Whether Proxmox knows this host by its name.</summary>
     internal bool HasOwnNode => Directory.Exists(Own);
 

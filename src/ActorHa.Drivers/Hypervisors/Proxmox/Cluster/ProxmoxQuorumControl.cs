@@ -85,7 +85,7 @@ internal sealed class ProxmoxQuorumControl(
     /// <summary>See <see cref="Ports.IHasQuorumDevice.LookAtDeviceAsync"/>.</summary>
     internal (DeviceVote Vote, bool IsMissing) LookAtDevice()
     {
-        if (!files.IsInstalled || files.Corosync().DeviceVotes == 0) return (DeviceVote.NeverLowered, false);
+        if (files.IsKnownAbsent || files.Corosync().DeviceVotes == 0) return (DeviceVote.NeverLowered, false);
         var status = device.Look();
         var vote = status switch
         {
