@@ -68,6 +68,7 @@ public sealed class StatusBuilder(
             Stopped = s.IsStopped,
             RecoveryAdvice = CouldRecover(now) ? LastHost.Advice : null,
             ProposedSuspectAfterMs = (long?)SilenceRules.Proposal(s)?.TotalMilliseconds,
+            SilenceWarning = SilenceRules.Warning(s),
             Links = v.Links.Paths.IsEmpty ? null : [.. v.Links.Paths.Select(path => Link(path, v.Links))],
             GivingBack = s.Observation is { } o ? [.. s.Config.Hosts.Keys.Where(o.IsGivingBack).Select(host => host.Value)] : null,
         };

@@ -230,7 +230,8 @@ public sealed class NotificationCoordinator : IClusterService
         _restored = null;
     }
 
-    private NotificationsAcknowledged Answer() => new(_scheduler.Told) { Outboxes = _copies.Share(_outbox.Queued), Sender = _sender?.Value };
+    private NotificationsAcknowledged Answer() =>
+        new(_scheduler.Told) { Outboxes = _copies.Share(_outbox.Queued), Sender = _sender?.Value };
 
     /// <summary>Updates the others' copies at once. If this member died before their next reports, a notification could be lost.</summary>
     private void Announce()

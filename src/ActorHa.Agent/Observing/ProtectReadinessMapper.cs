@@ -19,7 +19,8 @@ public static class ProtectReadinessMapper
             .Concat(UnusableWatchdogs(site))
             .Concat(hosts.Select(host => Guests.GuestListMapper.WhyUnprotected(s, host)))
             .Concat(hosts.Select(host => WhyNoRoom(s, v, host)))
-            .Concat(hosts.SelectMany(host => Unhooked(s, site, host)));
+            .Concat(hosts.SelectMany(host => Unhooked(s, site, host)))
+            .Append(SilenceRules.Warning(s));
         return new(true, [.. ModeCommands.Obstacles(s, v, voters)], [.. missing.OfType<string>()], [.. s.Config.Vms.Keys.Select(Change)])
         {
             AwaitsHooks = site.Members.Any(m => m.Word?.Hooks is { } hooks && hooks.Hypervisors.Any(hook => hook.Due))

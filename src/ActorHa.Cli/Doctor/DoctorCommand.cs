@@ -108,15 +108,10 @@ internal static class DoctorCommand
         }
 
         if (findings.Count == 0) output.WriteLine($"No findings on {cluster?.Reports.Count()} members.");
-        if (cluster is not null) PrintAccepted(output, findings, cluster.Config);
-        if (cluster is { Status.ProposedSuspectAfterMs: { } ms, Config.Timers: var timers })
-        {
-            var loopTimeout = timers.MindTimeout.TotalMilliseconds > ms ? $" timers.mind-timeout={ms}ms" : "";
-            output.WriteLine($"Note: for a week no host has been silent for half of {ms} ms. To notice a hung one after that time:");
-            output.WriteLine($"  actorha config set timers.suspect-after={ms}ms{loopTimeout}");
-        }
-
-        if (cluster is { Status.Observing: true }) output.WriteLine("The cluster is in observe mode until you run actorha protect.");
+        if (cluster is null) return;
+        PrintAccepted(output, findings, cluster.Config);
+        foreach (var line in SettingsNotes.Of(cluster.Status, cluster.Config)) output.WriteLine(Terminal.Plain(line));
+        if (cluster.Status.Observing) output.WriteLine("The cluster is in observe mode until you run actorha protect.");
     }
 }
 

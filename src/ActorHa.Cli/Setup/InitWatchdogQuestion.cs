@@ -11,16 +11,13 @@ internal static class InitWatchdogQuestion
     public const string Price =
         "The price: a host with VMs that loses the quorum resets itself, and so does one whose agent stays down.";
 
-    /// <summary>How long a failover by the watchdog takes with the defaults.</summary>
-    private static string UsualTime
+    /// <summary>How long a failover takes with the usual timeout of a watchdog.</summary>
+    private static string UsualTime(ClusterConfig config)
     {
-        get
-        {
-            var (timers, timeout) = (new Timers(), TimeSpan.FromSeconds(10));
-            string After(TimeSpan reset) =>
-                $"{(timers.SuspectAfter - timers.Challenge + WatchdogTiming.Wait(timers.QuorumTimeout, reset)).TotalSeconds:0} s";
-            return $"{After(timeout)} ({After(timeout * 2)} with Intel's timer)";
-        }
+        var (timers, timeout) = (config.Timers, TimeSpan.FromSeconds(10));
+        string After(TimeSpan reset) =>
+            $"{(timers.SuspectAfter - timers.Challenge + WatchdogTiming.Wait(timers.QuorumTimeout, reset)).TotalSeconds:0} s";
+        return $"{After(timeout)} ({After(timeout * 2)} with Intel's timer)";
     }
 
     /// <summary>Proposes it beside a BMC. It is never added unasked, because each host must be prepared for it.</summary>
@@ -30,8 +27,9 @@ internal static class InitWatchdogQuestion
         var isBmc = kind is "redfish" or "ipmi";
         if (isBmc && options.Watchdog is null)
         {
+            var time = UsualTime(NewSiteSettings.ApplyTo(ClusterConfig.None));
             answers.Explain("A BMC fences a hung host in seconds, but is silent after a pulled cord.");
-            answers.Explain($"With each host's hardware watchdog as well, its VMs then fail over after {UsualTime}.");
+            answers.Explain($"With each host's hardware watchdog as well, its VMs then fail over after {time}.");
             answers.Explain(Price);
         }
 
@@ -47,7 +45,8 @@ internal static class InitWatchdogQuestion
     {
         var hosts = config.Hosts.Values.ToList();
         if (hosts.Exists(WatchdogProtection.IsAllOf))
-            yield return $"With a watchdog alone, a failover takes {UsualTime} by default. It counts as reliable only after a drill.";
+            yield return $"With a watchdog alone, a failover takes {UsualTime(config)} by default. "
+                + "It counts as reliable only after a drill.";
         if (hosts.Exists(host => host.Watchdog is not null)) yield return $"Watchdogs are used. {Price}";
         if (hosts.Exists(host => host.Watchdog is null && Bmcs.AreAllOf(config, host)))
             yield return "After a pulled cord a BMC is silent too, so the VMs wait for an operator. --watchdog yes would fail them over.";

@@ -20,6 +20,9 @@ public static class SilenceRules
     /// <summary>Weekly jobs, such as backups and scrubs, have run by then.</summary>
     public const int Week = 7;
 
+    /// <summary>The accepted risk that ends <see cref="Warning"/>. The record itself stays, also when its cause was removed.</summary>
+    private const string Risk = "silence";
+
     private const int Margin = 2;
 
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
@@ -31,6 +34,19 @@ public static class SilenceRules
         if (hosts.Count == 0 || hosts.Exists(host => host is not { Days: >= Week })) return null;
         var proposal = TimerAdvice.Above(hosts.Select(host => host!.Longest * Margin).Append(timers.LookAfter + timers.Challenge).Max());
         return proposal < timers.SuspectAfter ? proposal : null;
+    }
+
+    /// <summary>Names the longest recorded silence, if <c>suspect-after</c> would not outlast it; otherwise null.</summary>
+    public static string? Warning(ClusterState s)
+    {
+        var limit = s.Config.Timers.SuspectAfter;
+        var recorded = s.Config.Hosts.Keys.Select(host => (Host: host, Length: s.Host(host).Silences?.Longest ?? TimeSpan.Zero));
+        var observed = s.Observation is { } o ? TimerAdvice.SilencesIn(o) : [];
+        var tooLong = recorded.Concat(observed).Where(one => one.Length >= limit && !s.Config.Accepts(Risk, one.Host.Value)).ToList();
+        if (tooLong.Count == 0) return null;
+        var (host, length) = tooLong.MaxBy(one => one.Length);
+        return $"{host} was silent for {Spans.Of(length)} and came back by itself, but a host with VMs is fenced after {Spans.Of(limit)}: "
+            + $"raise timers.suspect-after, or remove the cause and add {Risk}/{host} to accepted-risks";
     }
 
     /// <summary>A host records a longer silence of another one, and each day for which it has listened.</summary>

@@ -48,6 +48,7 @@ internal sealed class ClusterDraftPrinter(string source)
         Note("notify.ops { by = mail, server = \"mail.example.org:587\", from = \"ha@example.org\", to = [ \"ops@example.org\" ] }");
         if (witness is not null) Line($"witnesses = [ {Value(witness)} ]");
         _text.Append('\n');
+        PrintSettings();
         PrintDevices(draft);
         Open("hosts");
         Note("memory: the total available to VMs. fencing: how the host is powered off; without it, its VMs do not fail over.");
@@ -83,6 +84,16 @@ internal sealed class ClusterDraftPrinter(string source)
         Close();
     }
 
+    private void PrintSettings()
+    {
+        foreach (var key in NewSiteKeys.All)
+        {
+            Note(key.Effect);
+            Set(key.Key, key.Value);
+        }
+        _text.Append('\n');
+    }
+
     private void PrintDevices(ClusterDraft draft)
     {
         Open("devices");
@@ -97,6 +108,7 @@ internal sealed class ClusterDraftPrinter(string source)
         if (draft.Name is null) Note("Cluster name: a-z, 0-9 and -.");
         Set("name", draft.Name);
         _text.Append('\n');
+        PrintSettings();
         PrintDevices(draft);
         PrintHosts(draft.Hosts);
         if (draft.Links.Count > 0) Note(CorosyncLinks.Comment);

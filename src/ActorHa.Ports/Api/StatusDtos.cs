@@ -57,6 +57,10 @@ public sealed record StatusDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? ProposedSuspectAfterMs { get; init; }
 
+    /// <summary>Names a recorded silence for which a healthy host would be powered off; null = there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SilenceWarning { get; init; }
+
     /// <summary>Each peer on each link that it shares with this member; null = this member has only the main link.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<LinkDto>? Links { get; init; }

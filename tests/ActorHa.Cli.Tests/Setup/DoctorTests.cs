@@ -174,16 +174,36 @@ public sealed class DoctorTests : IDisposable
         Assert.True(Assert.Single(ClusterChecks.Run(cluster with { Status = silent })).IsSerious);
     }
 
+    [Theory]
+    [InlineData("", "timers.suspect-after=10s policies.power-on-after-fence=restore")]
+    [InlineData("timers.agent-grace = 5s, accepted-risks = [stay-off]", "timers.suspect-after=10s timers.agent-grace=10s")]
+    [InlineData("accepted-risks = [short-timers, stay-off]", "timers.suspect-after=800ms timers.mind-timeout=800ms")]
+    [InlineData("timers.suspect-after = 10s, policies.power-on-after-fence = on", null)]
+    public async Task Longer_or_shorter_timers_are_a_note_with_one_command_and_no_finding(string keys, string? proposed)
+    {
+        var printed = await NotesAsync(keys, Drilled with { ProposedSuspectAfterMs = 800 });
+        var command = printed.Split('\n').SingleOrDefault(line => line.Contains("suspect-after=", StringComparison.Ordinal));
+        Assert.Equal(proposed, command?["  actorha config set ".Length..]);
+    }
+
     [Fact]
-    public async Task Shorter_timers_are_a_note_with_one_command_and_no_finding()
+    public async Task A_silence_that_would_have_fenced_a_host_is_named_and_no_shorter_timer_is_proposed()
+    {
+        var status = Drilled with { ProposedSuspectAfterMs = 800, SilenceWarning = "applejack was silent for 4 s" };
+        var printed = await NotesAsync("accepted-risks = [short-timers]", status);
+        Assert.Contains(status.SilenceWarning, printed);
+        Assert.DoesNotContain("800", printed);
+    }
+
+    private static async Task<string> NotesAsync(string keys, StatusDto status)
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /site"] = Site(Healthy);
-        agent.Answers["GET /config"] = new ConfigDto(7, "", Config);
-        agent.Answers["GET /status"] = Drilled with { ProposedSuspectAfterMs = 800 };
+        agent.Answers["GET /config"] = new ConfigDto(7, "", $"{Config}\ncluster {{ {keys} }}");
+        agent.Answers["GET /status"] = status;
         var (code, printed, _) = await Run.Plain(agent, "doctor");
         Assert.Equal(ExitCodes.Ok, code);
-        Assert.Contains("  actorha config set timers.suspect-after=800ms timers.mind-timeout=800ms", printed);
+        return printed;
     }
 
     private static SiteDto Site(OwnWordDto? second) =>

@@ -61,7 +61,7 @@ public sealed class InitPlanTests : IDisposable
     {
         var plan = Make(Bmcs with { Name = "office", Memory = "8G" }, typed: $"{answer}\n");
         Assert.All(plan.Config.Hosts.Values, host => Assert.Equal((1, isUsed), (host.Fencing.Length, host.Watchdog is not null)));
-        Assert.Contains("after 38 s (68 s with Intel's timer)", _asked.ToString());
+        Assert.Contains("after 46 s (76 s with Intel's timer)", _asked.ToString());
         Assert.Contains("a host with VMs that loses the quorum resets itself", _asked.ToString());
     }
 
@@ -120,6 +120,18 @@ public sealed class InitPlanTests : IDisposable
         _machine.With("/run/libvirt/qemu/mail.pid", "");
         Assert.Equal("libvirt", Make(Chassis with { Memory = "8G" }).Config.Vms[new("mail")].Driver);
         Assert.Empty(Make(Chassis with { NoVms = true }).Config.Vms);
+    }
+
+    [Fact]
+    public void A_new_site_gets_the_patient_settings_and_a_file_without_them_keeps_its_meaning()
+    {
+        var (made, patient) = (Make(Chassis).Config, Core.NewSiteSettings.ApplyTo(Core.ClusterConfig.None));
+        Assert.Equal((patient.Timers, patient.Policies), (made.Timers, made.Policies));
+
+        var file = Path.Combine(AppContext.BaseDirectory, "hocon", "lab.conf");
+        var options = new InitOptions { Config = file, Hosts = ["applejack=192.0.2.11", "rainbowdash=192.0.2.12"] };
+        var kept = Make(options with { Witness = Chassis.Witness }).Config;
+        Assert.Equal((new Core.Timers(), new Core.Policies()), (kept.Timers, kept.Policies));
     }
 
     [Fact]

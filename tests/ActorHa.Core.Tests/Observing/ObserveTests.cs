@@ -48,6 +48,16 @@ public sealed class ObserveTests
         Assert.True(OutageOf(c).IsMistake);
         Assert.Equal(Sec(3), OutageOf(c).End!.Away);
         Assert.Equal(new TimerAdvice(Sec(3.2), null), TimerAdvice.Of(c.State.Observation!, c.State.Config));
+        Assert.StartsWith("applejack was silent for 3 s", SilenceRules.Warning(c.State));
+    }
+
+    [Fact]
+    public void A_long_silence_is_named_after_observe_mode_too_until_the_timer_outlasts_it_or_it_is_accepted()
+    {
+        var s = Case.TheSite().And(new HostSilencesRecorded(A, Sec(4), 1)).State;
+        Assert.StartsWith("applejack was silent for 4 s", SilenceRules.Warning(s));
+        Assert.Null(SilenceRules.Warning(s with { Config = NewSiteSettings.ApplyTo(s.Config) }));
+        Assert.Null(SilenceRules.Warning(s with { Config = s.Config with { AcceptedRisks = ["silence/applejack"] } }));
     }
 
     [Fact]

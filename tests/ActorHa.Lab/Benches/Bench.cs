@@ -35,7 +35,7 @@ public static class Bench
         var options = BenchOptions.Parse(words);
         var site = new SiteDescription { Name = paths.DerivedName(), Driver = options.Driver, LightWitness = options.LightWitness };
         if (options.ThreeHosts) site = site.WithThreeHosts();
-        site = site with { Device = options.Device, Services = options.Probes > 0, HostsSign = true };
+        site = site with { Device = options.Device, Services = options.Probes > 0, HostsSign = true, HasNewSiteSettings = true };
         if (options.Agent is { } agent)
             site = site with { AgentCommand = $"{(agent.EndsWith(".dll", StringComparison.Ordinal) ? "dotnet " : "")}{agent} {Config}" };
         if (options.What == "first-failover") site = site with { AgentCommand = FirstFailoverBench.Recording(site.AgentCommand) };
@@ -122,7 +122,7 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
     /// <summary>How many unmanaged guests run on the host that takes over.</summary>
     public int Unmanaged { get; init; }
 
-    /// <summary>Keys of <c>cluster.timers</c>, in HOCON; null = the defaults.</summary>
+    /// <summary>Keys of <c>cluster.timers</c>, in HOCON; null = those of a new site.</summary>
     public string? Timers { get; init; }
 
     /// <summary>How long the agents run before the measurement; null = the bench's own default.</summary>

@@ -54,9 +54,11 @@ public static class FailoverBench
             "cut" => await lab.IsolateAsync("applejack", alsoFromChassis: true),
             _ => await lab.PowerOffAsync("applejack"),
         };
+        // A host that ActorHa powers off is soon heard again, so its last heartbeat is looked up during the silence.
+        var lastBeat = fault is "freeze" or "cut" ? LastBeatAsync(site, wait: new Core.Timers().LookAfter) : null;
         var r = await Recovery.AwaitAsync(site, reply.AtMs, after, TimeSpan.FromSeconds(60));
         var answers = await Recovery.AnswersAsync(site, reply.AtMs, after, Patience);
-        var sinceBeat = reply.AtMs + r.Started - await LastBeatAsync(site);
+        var sinceBeat = reply.AtMs + r.Started - await (lastBeat ?? LastBeatAsync(site, wait: TimeSpan.Zero));
         await RestoreAsync(site);
         return
         [
@@ -70,8 +72,9 @@ public static class FailoverBench
     /// When the lost host was last heard, by the lab's clock. The timers count from there, and the fault comes up to a beat later. The
     /// quickest of several answers is the most exact.
     /// </summary>
-    private static async Task<double> LastBeatAsync(RunningSite site)
+    private static async Task<double> LastBeatAsync(RunningSite site, TimeSpan wait)
     {
+        await Task.Delay(wait);
         var earliest = double.MaxValue;
         for (var i = 0; i < 10; i++)
         {

@@ -58,6 +58,9 @@ public sealed record SiteDescription
     /// <summary>With <see cref="Unconfigured"/>: the folder of a Debian that each member boots, without anything of ActorHa.</summary>
     public string? Root { get; init; }
 
+    /// <summary>The timers and policies that <c>actorha init</c> writes. Members before 0.6.0 refuse them.</summary>
+    public bool HasNewSiteSettings { get; init; }
+
     /// <summary>The witness keeps no history database, as <c>actorha init</c> sets it up. Members before 0.3.0 refuse that key.</summary>
     public bool LightWitness { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using ActorHa.Configuration;
 
 namespace ActorHa.Lab;
 
@@ -129,6 +130,7 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
     {
         var text = Resource("lab.conf") + DriverConf();
         if (site.Services) text += ServiceGuest.Conf(site.Driver, text);
+        if (site.HasNewSiteSettings) text += string.Concat(NewSiteKeys.All.Select(key => $"\ncluster.{key.Key} = {key.Value}\n"));
         return text.Replace(LabPaths.DefaultDir, paths.Dir) + ThirdHostConf() + Devices.ClusterConf();
     }
 

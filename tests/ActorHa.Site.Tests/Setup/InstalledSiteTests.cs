@@ -36,7 +36,7 @@ public abstract class InstalledSiteTests(ITestOutputHelper output) : IAsyncLifet
         File.AppendAllText($"{Paths.Dir}.console", line + "\n");
     }
 
-    /// <summary>Boots the machines, and starts their hypervisor: <c>libvirt</c> or <c>proxmox</c>.</summary>
+    /// <summary>Boots the machines, and starts their hypervisor: <c>libvirt</c> or <c>proxmox</c>; <c>qemu</c> needs none.</summary>
     protected async Task BootAsync(string hypervisor, string device = "modular-server")
     {
         File.Delete($"{Paths.Dir}.console");
@@ -45,6 +45,7 @@ public abstract class InstalledSiteTests(ITestOutputHelper output) : IAsyncLifet
         (Site, Terminal) = (new RunningSite(Lab, Paths), new MemberConsole(Lab, Say));
         foreach (var member in Members) await Terminal.BootedAsync(member);
         await File.WriteAllTextAsync(Path.Combine(Paths.Shared, "password"), site.Chassis.Password);
+        if (hypervisor == "qemu") return;
         if (hypervisor == "proxmox")
         {
             _proxmox = new ProxmoxNodes();

@@ -33,6 +33,8 @@ public abstract class ObserveTests<TSite>(TSite site, ITestOutputHelper output) 
             Assert.True(outage.HostBackMs >= lasted, $"{outage.HostBackMs} ms are reported of {lasted}");
         }
         Assert.Contains($"{Here} would have been powered off, and came back by itself", await ActorhaAsync("report"));
+        Assert.Contains($"{Here} was silent for", await ActorhaAsync("doctor || [ $? -eq 4 ]"));
+        Assert.Contains($"{Here} was silent for", await ActorhaAsync("protect </dev/null || true"));
         var report = await ReportAsync();
         Assert.True(report.Timers.Single().ShortestMs > 5000, $"{report.Timers.Single()} would not have outlasted the freeze");
         Assert.NotNull(report.Outages.Single(o => o.Outcome == "rebooted").VmsBackMs);

@@ -24,7 +24,7 @@ public sealed class LargeSiteFactAttribute : FactAttribute
         Skip = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes < 20L << 30 ? "needs 20 GiB of memory" : Needs.Missing("");
 }
 
-/// <summary>Prints how long a large site takes to answer. Each guest is a real QEMU with the smallest machine, and nothing to boot.</summary>
+/// <summary>Prints how long a large site takes to answer. Each guest is a real QEMU with nothing to boot.</summary>
 [Trait("Length", "Long")]
 public sealed class ManyGuestsTests(ManyGuestsSite site, ITestOutputHelper output) : SiteTests<ManyGuestsSite>(site, output)
 {

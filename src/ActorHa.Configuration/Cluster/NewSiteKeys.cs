@@ -1,0 +1,48 @@
+using ActorHa.Core;
+using ActorHa.Hocon;
+
+namespace ActorHa.Configuration;
+
+/// <summary><see cref="NewSiteSettings"/> as keys below <c>cluster</c>.</summary>
+public static class NewSiteKeys
+{
+    /// <summary>The accepted risk of a site that has chosen a shorter <c>suspect-after</c>.</summary>
+    public const string ShortTimers = "short-timers";
+
+    /// <summary>The accepted risk of a site whose fenced hosts are to stay off.</summary>
+    public const string StayOff = "stay-off";
+
+    private static readonly NewSiteKey SuspectAfter = new(
+        "timers.suspect-after",
+        Units.Print(NewSiteSettings.SuspectAfter),
+        "A host with power outlasts a short stall or loss of its link. One that reads off does not wait for this.",
+        ShortTimers);
+
+    private static readonly NewSiteKey PowerOn = new(
+        "policies.power-on-after-fence",
+        NewSiteSettings.PowerOnAfterFence.ToString().ToLowerInvariant(),
+        "A running host that ActorHa has powered off is powered on again.",
+        StayOff);
+
+    /// <summary>What <c>init</c> and the imports write.</summary>
+    public static IReadOnlyList<NewSiteKey> All => [SuspectAfter, PowerOn];
+
+    /// <summary>The keys in which an existing site is less patient, unless it has accepted that.</summary>
+    public static IEnumerable<NewSiteKey> MissingIn(ClusterConfig config)
+    {
+        if (config.Timers.SuspectAfter < NewSiteSettings.SuspectAfter && !config.AcceptedRisks.Contains(ShortTimers))
+        {
+            yield return SuspectAfter;
+            if (config.Timers.AgentGrace < NewSiteSettings.SuspectAfter)
+                yield return SuspectAfter with { Key = "timers.agent-grace", Effect = "It may not be shorter than suspect-after." };
+        }
+        if (config.Policies.PowerOnAfterFence == PowerOnPolicy.StayOff && !config.AcceptedRisks.Contains(StayOff)) yield return PowerOn;
+    }
+}
+
+/// <summary>One setting of a new site.</summary>
+/// <param name="Key">Below <c>cluster</c>.</param>
+/// <param name="Value">As in the file.</param>
+/// <param name="Effect">What it does, in sentences.</param>
+/// <param name="Risk">The entry of <c>accepted-risks</c> with which a site declines it.</param>
+public sealed record NewSiteKey(string Key, string Value, string Effect, string Risk);
