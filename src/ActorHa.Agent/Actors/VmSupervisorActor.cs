@@ -21,21 +21,10 @@ public sealed class VmSupervisorActor(
     IHypervisor hypervisor,
     IActorRef hostWatcher,
     IActorRef quorum,
-    Func<bool> mayBeRecordedAsRunning,
     ILogger log) : StateMachineActor<VmMessage>
 {
-    private const string EndIsUnknown = "its process is gone, and its hypervisor does not answer whether somebody has stopped it";
-
-    private static readonly TimeSpan SearchAgainAfter = TimeSpan.FromSeconds(1);
-
     /// <summary>The status that was logged last.</summary>
     private (VmCondition Condition, string Detail, int Pid)? _logged;
-
-    /// <summary>Whether this supervisor has ever known the VM's condition.</summary>
-    private bool _hasKnownCondition;
-
-    /// <summary>The timer of the next search, while the end of the VM's last process is unknown.</summary>
-    private ICancelable? _nextSearch;
 
     /// <inheritdoc/>
     protected override void PreStart()
@@ -50,9 +39,6 @@ public sealed class VmSupervisorActor(
     /// <inheritdoc/>
     protected override void OnMessage(VmMessage message)
     {
-        if (message is VmTick && _nextSearch is not null) hostWatcher.Tell(new ScanVmsNow());
-        if (message is VmScanned looked) message = AcceptOrSearchAgain(looked);
-
         var now = Now;
         var disks = (hypervisor as IFollowsDisks)?.DisksOf(vm);
         foreach (var effect in lifecycle.Receive(message, now, disks))
@@ -96,22 +82,7 @@ public sealed class VmSupervisorActor(
         var line = (seen.Condition, seen.Detail, seen.Pid);
         if (line != _logged) VmSupervisorLog.Seen(log, vm, seen.Condition, seen.Detail);
         _logged = line;
-        _hasKnownCondition |= seen.Condition != VmCondition.Unknown;
         quorum.Tell(new VmStatusReported(vm, seen));
-    }
-
-    /// <summary>
-    /// A VM that ended while no agent was running has crashed, or was stopped, hibernated or migrated. Only its hypervisor knows which, so
-    /// the VM waits for a complete answer. A VM that fails over to this host is not recorded as running here, and does not wait.
-    /// </summary>
-    private VmMessage AcceptOrSearchAgain(VmScanned looked)
-    {
-        _nextSearch?.Cancel();
-        _nextSearch = null;
-        var hasEndedUnwatched = looked.Pid is null && !_hasKnownCondition && mayBeRecordedAsRunning();
-        if (!hasEndedUnwatched || !looked.Activity.IsIncomplete) return looked;
-        _nextSearch = After(SearchAgainAfter, new VmTick());
-        return new VmScanFailed(EndIsUnknown);
     }
 
     private void Migrate(MigrationOrder order)

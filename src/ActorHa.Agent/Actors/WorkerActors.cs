@@ -18,7 +18,7 @@ namespace ActorHa.Agent.Actors;
 /// <item>Receives: the committed state and its orders, as calls from <see cref="QuorumActor"/>, one at a time.</item>
 /// <item>Feeds: no state machine.</item>
 /// <item>Sends: <see cref="BootKnown"/> to the node watchers, <see cref="FenceTarget"/>, <see cref="FenceOrdered"/> and
-/// <see cref="CheckProtection"/> to the fencers, <see cref="VmOrdered"/> to the supervisors, and <see cref="KillAllVmProcesses"/> to the
+/// <see cref="ProtectionCheckDue"/> to the fencers, <see cref="VmOrdered"/> to the supervisors, and <see cref="KillAllVmProcesses"/> to the
 /// host watcher.</item>
 /// </list>
 /// </summary>
@@ -95,7 +95,7 @@ public sealed class WorkerActors(
     /// <summary>Has every fencer check its device now. Any thread may call it.</summary>
     public void CheckFencing()
     {
-        foreach (var fencer in _fencers.Values) fencer.Tell(new CheckProtection());
+        foreach (var fencer in _fencers.Values) fencer.Tell(new FenceExecutorInput(new ProtectionCheckDue()));
     }
 
     /// <inheritdoc/>
@@ -204,27 +204,21 @@ public sealed class WorkerActors(
 
     private IActorRef StartFencer(MemberName host)
     {
-        var executor = new FenceExecutor(new Timers(), clock.Now);
+        var started = clock.Now;
         Func<PeerView?> newest = () => _newestViews.GetValueOrDefault(host);
         var log = logs.CreateLogger("fencer");
-        return actors.ActorOf(Props.Create(() => new FencerActor(host, executor, plugs, Quorum, log, newest)), $"fencer-{host}");
+        return actors.ActorOf(Props.Create(() => new FencerActor(host, started, plugs, Quorum, log, newest)), $"fencer-{host}");
     }
 
     private IActorRef StartSupervisor(VmName vm, Timers timers, IHypervisor driver, IActorRef hostWatcher)
     {
-        var lifecycle = new VmLifecycle(clock.Now, timers.RetryFirst);
+        var lifecycle = new VmLifecycle(clock.Now, timers.RetryFirst) { MayBeRecordedAsRunning = () => MayBeRecordedAsRunning(vm) };
         var log = logs.CreateLogger("vm");
-        Func<bool> runsHere = () => MayBeRecordedAsRunning(vm);
-        var props = Props.Create(() => new VmSupervisorActor(vm, lifecycle, driver, hostWatcher, Quorum, runsHere, log));
+        var props = Props.Create(() => new VmSupervisorActor(vm, lifecycle, driver, hostWatcher, Quorum, log));
         return actors.ActorOf(props, $"vm-{vm}");
     }
 
-    private bool MayBeRecordedAsRunning(VmName vm)
-    {
-        if (!_hasBeenCurrent) return true;
-        var state = _state;
-        return state.Owns(who.Name, vm) && state.Vm(vm).Active;
-    }
+    private bool MayBeRecordedAsRunning(VmName vm) => !_hasBeenCurrent || Presence.IsActiveOn(_state, vm, who.Name);
 
     private void AddNodeWatchers(ClusterState s)
     {

@@ -69,8 +69,10 @@ public readonly record struct Presence(PresenceReason Reason)
     }
 
     /// <summary>Whether the VM is known to run on this host, and nobody is stopping it for lack of permission.</summary>
-    public static bool HasProcess(ClusterState s, VmName vm, MemberName host) =>
-        (s.Owns(host, vm) && s.Vm(vm).Active) || IsReported(s, vm, host);
+    public static bool HasProcess(ClusterState s, VmName vm, MemberName host) => IsActiveOn(s, vm, host) || IsReported(s, vm, host);
+
+    /// <summary>Whether the VM is recorded as running on this host, as its owner.</summary>
+    public static bool IsActiveOn(ClusterState s, VmName vm, MemberName host) => s.Owns(host, vm) && s.Vm(vm).Active;
 
     /// <summary>For messages, after the host's name: "owns mail".</summary>
     public string Describe(VmName vm) => Reason switch

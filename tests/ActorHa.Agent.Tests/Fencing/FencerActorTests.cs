@@ -80,7 +80,7 @@ public sealed class FencerActorTests
         var fencer = Begin(stage, bench, quorum);
         for (var i = 0; i < 3; i++) fencer.Tell(new PowerReadingRequested(watcher));
         // What comes behind them has been done.
-        fencer.Tell(new CheckProtection());
+        fencer.Tell(new FenceExecutorInput(new ProtectionCheckDue()));
         await Ready(quorum);
         // The device is asked on another thread.
         await Eventually.True(() => Volatile.Read(ref asked) > 0 && stage.Mind.Unfinished == 1, "one question is out");
@@ -227,7 +227,7 @@ public sealed class FencerActorTests
 
     private static IActorRef Begin(ActorTestBed stage, FencePlugs bench, IActorRef quorum, Func<PeerView?>? newest = null)
     {
-        var walk = new FenceExecutor(new Timers(), new Instant(0));
-        return stage.Start(Props.Create(() => new FencerActor(Host, walk, bench, quorum, new ListLogger(), newest)), "fencer");
+        var started = new Instant(0);
+        return stage.Start(Props.Create(() => new FencerActor(Host, started, bench, quorum, new ListLogger(), newest)), "fencer");
     }
 }

@@ -1,7 +1,8 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// The state machine of one host's fencer. It sends a power-off command, then needs two "off" readings: the second requested after the
+/// Carries out the orders of a <see cref="HostFencer"/>.
+/// It sends a power-off command, then needs two "off" readings: the second requested after the
 /// command has ended, and at least <c>settle</c> after the first. A timeout is a failure, and unknown never counts as off. It decides
 /// nothing: its orders come from the journal, and its reports are recorded there.
 /// </summary>

@@ -19,6 +19,12 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
 
     private bool _hasReported;
 
+    /// <summary>Whether the VM's condition has ever been known.</summary>
+    private bool _hasKnownCondition;
+
+    /// <summary>The last scan found no process, and the hypervisor did not say how that has ended.</summary>
+    private bool _awaitsExplanation;
+
     /// <summary>The observation from before the hypervisor stopped responding, if it showed no process.</summary>
     private VmObservation? _goneBefore;
 
@@ -34,12 +40,15 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     /// <summary>The observation that was last reported.</summary>
     public VmObservation Seen { get; private set; } = new(VmCondition.Unknown, null, 0, 0, "not checked yet", started);
 
+    /// <summary>Whether the journal has the VM running on this host, or has not been read to its end yet.</summary>
+    public Func<bool> MayBeRecordedAsRunning { get; init; } = () => false;
+
     private VmOrder Order => _orders.Current;
 
     private bool IsRunning => Seen.Condition == VmCondition.Running;
 
     /// <summary>Whether something is under way whose end only a scan shows.</summary>
-    private bool NeedsPolling => Order.IsPolled || _activity.IsStarting;
+    private bool NeedsPolling => Order.IsPolled || _activity.IsStarting || _awaitsExplanation;
 
     /// <summary>Whether the observation is about the newest start.</summary>
     private bool SeesLastStart => Seen.Order != 0 && Seen.Order == _orders.LastStart;
@@ -94,6 +103,13 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
 
     private void OnScanned(VmScanned scan, Instant now)
     {
+        _awaitsExplanation = scan.Activity.IsIncomplete && HasEndedUnwatched(scan);
+        if (_awaitsExplanation)
+        {
+            OnScanFailed("its process is gone, and its hypervisor does not answer whether somebody has stopped it", now);
+            return;
+        }
+
         _scans.OnScanEnded(hasFailed: false);
         if (!_orders.IsIdle || IsOutdated(scan)) return;
 
@@ -109,6 +125,12 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
         // The scan itself is reported, even if nothing else has changed.
         Report(Seen);
     }
+
+    /// <summary>
+    /// A VM that ended while no agent was running has crashed, or was stopped, hibernated or migrated. Only its hypervisor knows which.
+    /// A VM that fails over to this host is not recorded as running here, so it does not wait for that answer.
+    /// </summary>
+    private bool HasEndedUnwatched(VmScanned scan) => scan.Pid is null && !_hasKnownCondition && MayBeRecordedAsRunning();
 
     /// <summary>A scan that did not begin after the current observation may have missed that change.</summary>
     private bool IsOutdated(VmScanned scan)
@@ -289,6 +311,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     {
         if (seen.Condition == VmCondition.Running) _process.OnRunning(seen.Pid, seen.Epoch);
         if (seen.Condition != VmCondition.Unknown) _goneBefore = null;
+        _hasKnownCondition |= seen.Condition != VmCondition.Unknown;
 
         var complete = Complete(seen);
         if (complete with { Since = Seen.Since } == Seen) return;

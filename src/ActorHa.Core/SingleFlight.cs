@@ -1,10 +1,10 @@
-namespace ActorHa.Agent.Actors;
+namespace ActorHa.Core;
 
 /// <summary>
 /// Tracks an actor's background operation. Invariant: at most one run is in progress, and all requests that arrive during a run
 /// lead to a single repeat.
 /// </summary>
-internal sealed class SingleFlight
+public sealed class SingleFlight
 {
     private bool _isRunning;
     private bool _mustRepeat;
@@ -22,6 +22,7 @@ internal sealed class SingleFlight
         return true;
     }
 
+    /// <summary>Has the current run repeated.</summary>
     public void RequestRepeat() => _mustRepeat = true;
 
     /// <summary>Ends the run, and returns whether the caller must begin another.</summary>
