@@ -83,7 +83,7 @@ public sealed class ForecastTests
         var (victim, survivor) = (world.Hosts[seed % size.Count], world.Hosts[(seed + 1) % size.Count]);
         Disturb(world, victim, survivor, random);
         // A failing fence device shows at its next check.
-        var check = Math.Max(world.Journal.State.Config.Timers.ProtectionCheck.TotalSeconds, world.Cadence.ProtectionCheck.TotalSeconds);
+        var check = Math.Max(world.Journal.State.Config.Timers.ProtectionCheck.TotalSeconds, 30);
         // The VMs of a host that was lost before wait for its locks.
         world.Run(world.Chassis.Silent ? 2 * check : 60 + (size == SiteSize.Two ? 0 : world.Storage.Lease.TotalSeconds));
         var before = world.Journal.State.Config.Vms.Keys.ToDictionary(vm => vm, vm => world.RunsOn(vm.Value).SingleOrDefault());

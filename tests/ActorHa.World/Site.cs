@@ -13,15 +13,24 @@ public static class Site
         var b = new Builder();
         foreach (var (i, host) in size.Hosts.Index().Skip(2)) b.Hosts[host] = new(256, [new([new("ims", $"{i + 1}")])]);
         change?.Invoke(b);
-        return new ClusterConfig("ppnrw", b.Hosts.ToImmutableSortedDictionary(), [.. size.Witnesses], b.Vms.ToImmutableSortedDictionary(),
-            ImmutableSortedDictionary<string, DeviceConfig>.Empty.Add("ims", new("modular-server", ImmutableSortedDictionary<string, string>.Empty.Add("address", "192.168.41.2"))),
-            b.Timers, b.Policies)
+        var devices = ImmutableSortedDictionary<string, DeviceConfig>.Empty;
+        foreach (var (i, host) in size.Hosts.Index())
+        {
+            var levels = b.Devices.Select(kind => kind.For(slot: i + 1)).ToList();
+            devices = devices.SetItems(levels.Select(level => KeyValuePair.Create(level.Plug.Device, level.Device)));
+            if (b.Devices is [DeviceKind.Chassis] || b.Hosts.GetValueOrDefault(host) is not { Fencing.IsEmpty: false } fenced) continue;
+            b.Hosts[host] = fenced with { Fencing = [.. levels.Select(level => new FenceLevel([level.Plug]))] };
+        }
+
+        var (hosts, vms) = (b.Hosts.ToImmutableSortedDictionary(), b.Vms.ToImmutableSortedDictionary());
+        var config = new ClusterConfig("ppnrw", hosts, [.. size.Witnesses], vms, devices, b.Timers, b.Policies)
         {
             ObserveFirst = b.ObserveFirst,
             Links = b.OnSecondLink.Count == 0 ? ClusterConfig.None.Links : ClusterConfig.None.Links.Add(
                 Network.Second,
                 new(b.OnSecondLink.ToImmutableSortedDictionary(m => m, m => $"198.51.100.{b.OnSecondLink.IndexOf(m) + 1}"))),
         };
+        return b.IsNewSite ? NewSiteSettings.ApplyTo(config) : config;
     }
 
     /// <summary>What a test may change.</summary>
@@ -47,6 +56,12 @@ public static class Site
 
         /// <summary>The members that have a second link.</summary>
         public List<MemberName> OnSecondLink { get; } = [];
+
+        /// <summary>The fence levels of the hosts that have any.</summary>
+        public IReadOnlyList<DeviceKind> Devices { get; set; } = [DeviceKind.Chassis];
+
+        /// <summary>Whether it has the settings that <c>actorha init</c> writes.</summary>
+        public bool IsNewSite { get; set; }
 
         /// <summary>Whether it begins in observe mode.</summary>
         public bool ObserveFirst { get; set; }

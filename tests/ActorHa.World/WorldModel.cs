@@ -33,7 +33,8 @@ public sealed class WorldModel
         Outside = new SimOutside(this);
         Journal = new SimJournal(this);
         Recovery = new SimRecovery(this);
-        Chassis = new SimChassis(this);
+        FenceLevels = [new(this)];
+        Corosync = new SimCorosync(this);
         Hosts = [.. SiteSize.Hosts.Select((name, i) => new SimMember(this, name, slot: i + 1, i))];
         Members = [.. Hosts, .. SiteSize.Witnesses.Select(name => new SimMember(this, name, slot: 0, Hosts.Length))];
         _wire = [.. Members.Select(m => WireName.Of(m.Name))];
@@ -70,8 +71,11 @@ public sealed class WorldModel
     /// <summary>After how many entries the hosts take a checkpoint; null = they take none.</summary>
     public int? CheckpointEvery { get; set; }
 
-    /// <summary>The chassis.</summary>
-    public SimChassis Chassis { get; }
+    /// <summary>The fence devices, by level.</summary>
+    public List<SimFenceLevel> FenceLevels { get; }
+
+    /// <summary>The first fence level, which is a chassis unless <see cref="UseDevices"/> says otherwise.</summary>
+    public SimFenceLevel Chassis => FenceLevels[0];
 
     /// <summary>The shared storage.</summary>
     public SimStorage Storage { get; }
@@ -88,8 +92,8 @@ public sealed class WorldModel
     /// <summary>Whether guests answer.</summary>
     public SimGuestHealth Guests { get; }
 
-    /// <summary>The hypervisor has a quorum of its own with two votes: it starts nothing while the other host is down and not proven off.</summary>
-    public bool TwoVotes { get; set; }
+    /// <summary>The hypervisor's own quorum.</summary>
+    public SimCorosync Corosync { get; }
 
     /// <summary>
     /// Its drivers report their hypervisors' tasks, and migrate live. Otherwise they do neither, like a driver that has only
@@ -190,7 +194,15 @@ public sealed class WorldModel
         foreach (var m in Members) m.Machine.PowerOn();
         Run(5);
         Admin.Command(new ApplyConfig("text", "sha", config, 0, "operator"));
+        Time.After(TimeSpan.FromSeconds(2), () => PastDrills.Record(this));
         Run(settle);
+    }
+
+    /// <summary>Installs these fence levels. Call it once, before the boot.</summary>
+    public void UseDevices(IReadOnlyList<DeviceKind> levels)
+    {
+        Chassis.Kind = levels[0];
+        FenceLevels.AddRange(levels.Skip(1).Select(kind => new SimFenceLevel(this) { Kind = kind }));
     }
 
     /// <summary>Cuts all links between two members, both ways or one way.</summary>

@@ -135,12 +135,12 @@ public sealed partial class Audit(WorldModel world)
     }
 
     /// <summary>I3 and I4: a SET that takes effect needs an open request about this boot, or a life that is not admitted yet.</summary>
-    internal void Hit(SimMachine target, SimMember by)
+    internal void Hit(SimMachine target, SimMember by, string device)
     {
         Checks++;
         world.Hits.Add((target.Name, world.Time.Now));
         if (world.Member(target.Name).Watchdog.Resets == 0) HitsWithoutReset++;
-        world.Say("chassis", $"{target.Name} is powered off by a command of {by.Name}");
+        world.Say(device, $"{target.Name} is powered off by a command of {by.Name}");
         var h = world.Journal.State.Host(target.Name);
         if (h.IsClosed) Acts(by, $"cuts the power of {target.Name} for a pending fence");
         // What was sent in a line that is lost strikes whom it strikes: no host is admitted before that is over (rule 19).

@@ -36,7 +36,7 @@ public sealed partial class Audit
     private void Unchallenged(ClusterState s, JournalEntry entry, FenceSwitching w)
     {
         var (h, machine) = (s.Host(w.Host), world.Member(w.Host).Machine);
-        if (h.Request is { Reason: FenceReason.SilentHost } r && r.Index == entry.Index && machine.Powered && machine.Boot == h.Boot && _decidedAt[world.Member(entry.Who).Number] - world.Chassis.SaidOff(world.Member(entry.Who), machine) > SimChassis.Patience * 2)
+        if (h.Request is { Reason: FenceReason.SilentHost } r && r.Index == entry.Index && machine.Powered && machine.Boot == h.Boot && _decidedAt[world.Member(entry.Who).Number] - world.Chassis.SaidOff(world.Member(entry.Who), machine) > SimFenceLevel.Patience * 2)
             Breach("I3", $"{entry.Who} requests the fence of {w.Host} and powers it off in one entry, without an off reading of that boot");
     }
 
@@ -52,7 +52,7 @@ public sealed partial class Audit
         if (q.Reason != FenceReason.SilentHost || !target.Machine.Powered || target.Machine.Booted) return;
         // It was off, or was said to be, at most so long before this was decided.
         var decided = _decidedAt[by.Number];
-        if (decided - (SimChassis.Patience * 2) is var since && (since <= world.Chassis.SaidOff(by, target.Machine) || since <= target.Machine.PoweredAt)) return;
+        if (decided - (SimFenceLevel.Patience * 2) is var since && (since <= world.Chassis.SaidOff(by, target.Machine) || since <= target.Machine.PoweredAt)) return;
         bool InGrace(Instant since) => (world.Time.Now - since) * by.Machine.ClockRate < s.Config.Timers.StartupGrace;
         // It saw this host come up after the target went dark, and before it decided: of others it knows by their join, of itself only by its first agent.
         bool CameUp(SimMember m) => m.Machine.PoweredAt is var on && on > target.Machine.DarkAt && on < decided && InGrace(on) && (m == by ? by.IsFirst : by.Began < on && s.Host(m.Name).Boot == m.Machine.Boot);
@@ -105,7 +105,7 @@ public sealed partial class Audit
     {
         Checks++;
         Acts(by, $"powers {host} on");
-        if (world.Chassis.IsAboutToStrike(world.Member(host).Machine))
+        if (world.FenceLevels.Exists(level => level.IsAboutToStrike(world.Member(host).Machine)))
             Breach("I3", $"{by.Name} powers {host} on while a power-off command can still take effect");
         if (order is { Switch: > 0 and var index } && _acknowledged.Contains((by.Number, by.Life, index)) && IsPermitted(by, (index, host.Value))) return;
         if (by.Machine.Now - _accepted[by.Number] is var since && since < Alone)

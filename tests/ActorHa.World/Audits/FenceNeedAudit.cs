@@ -88,8 +88,8 @@ internal sealed class FenceNeedAudit(WorldModel world)
     {
         if (!WasShutDownEmpty(s, host.Name)) return;
         var sinceReadOff = decidedAt - world.Chassis.SaidOff(by, host.Machine);
-        var hadPower = host.Machine.Powered && decidedAt - host.Machine.PoweredAt > SimChassis.Patience * 2;
-        if (hadPower && sinceReadOff > SimChassis.Patience * 2) Breach($"{host.Name} was shut down and has power, and is fenced");
+        var hadPower = host.Machine.Powered && decidedAt - host.Machine.PoweredAt > SimFenceLevel.Patience * 2;
+        if (hadPower && sinceReadOff > SimFenceLevel.Patience * 2) Breach($"{host.Name} was shut down and has power, and is fenced");
         else if (!s.Config.Vms.Keys.Any(vm => IsHeldUp(s, vm))) Breach($"{host.Name} was shut down, and is fenced although no VM waits");
     }
 
@@ -141,7 +141,7 @@ internal sealed class FenceNeedAudit(WorldModel world)
         if (!wereCutOffTogether || !isInGrace) return;
         var hasWatched = by.Began < own.Since && by.Machine.WokeAt < own.Since && by.Mind?.View.HearsAnyone == true;
         var hasRun = host is { Machine.Runs: true, Mind: not null } && host.Began < own.Since && host.Machine.WokeAt < own.Since;
-        var wasReadOff = decidedAt - world.Chassis.SaidOff(by, host.Machine) <= SimChassis.Patience * 2;
+        var wasReadOff = decidedAt - world.Chassis.SaidOff(by, host.Machine) <= SimFenceLevel.Patience * 2;
         if (hasWatched && hasRun && !wasReadOff && Now - its.Until < Moment)
             Breach($"{by.Name} requests the fence of {host.Name}, which has lost the switch together with it");
     }

@@ -9,15 +9,13 @@ namespace ActorHa.World;
 /// <param name="Mind">Between two ticks of the mind; null = when its logic asks for it, like QuorumActor.</param>
 /// <param name="Look">Between two searches for VM processes, like HostWatcherActor.</param>
 /// <param name="SearchTakes">Longest time of such a search.</param>
-/// <param name="ProtectionCheck">Between two checks of a fence device, like FencerActor.</param>
-/// <param name="ChecksAtOnce">Checks it out of turn when the mapping has changed.</param>
-public sealed record Cadence(TimeSpan Beat, TimeSpan? Watch, TimeSpan? Mind, TimeSpan Look, TimeSpan SearchTakes, TimeSpan ProtectionCheck, bool ChecksAtOnce)
+public sealed record Cadence(TimeSpan Beat, TimeSpan? Watch, TimeSpan? Mind, TimeSpan Look, TimeSpan SearchTakes)
 {
     /// <summary>For stories.</summary>
-    public static readonly Cadence Steady = new(Ms(100), Ms(50), Ms(100), Ms(3000), TimeSpan.Zero, Ms(20_000), false);
+    public static readonly Cadence Steady = new(Ms(100), Ms(50), Ms(100), Ms(3000), TimeSpan.Zero);
 
     /// <summary>The agent's own.</summary>
-    public static readonly Cadence Agent = new(Ms(100), null, null, Ms(5000), Ms(40), Ms(30_000), true);
+    public static readonly Cadence Agent = new(Ms(100), null, null, Ms(5000), Ms(40));
 
     private static TimeSpan Ms(int ms) => TimeSpan.FromMilliseconds(ms);
 }

@@ -16,6 +16,9 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     /// <summary>Blade slot; 0 = not in the chassis.</summary>
     public int Slot => slot;
 
+    /// <summary>Its outlet, its cord and its firmware's setting.</summary>
+    public SimPowerSupply Supply => field ??= new(world, this);
+
     /// <summary>Has power.</summary>
     public bool Powered { get; private set; }
 
@@ -91,7 +94,7 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     /// <summary>What a search for processes needs more than usual: what it found is old when it is told.</summary>
     public TimeSpan SearchLag { get; set; }
 
-    /// <summary>Its fence device does not answer, as a BMC that has lost its power with the host.</summary>
+    /// <summary>The device of its first fence level does not answer.</summary>
     public bool BmcIsDead { get; set; }
 
     /// <summary>Whether a VM's disk is missing here.</summary>
@@ -100,6 +103,7 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     /// <summary>Plugs it in and boots it.</summary>
     public void PowerOn()
     {
+        Supply.Connect();
         if (Powered) return;
         (Powered, Frozen, CutByFence, Booted) = (true, false, false, false);
         _boots++;
@@ -123,6 +127,7 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
         if (!Powered) return;
         (Powered, Frozen, CutByFence, Booted, DarkAt) = (false, false, fence, false, world.Time.Now);
         foreach (var process in Processes.Where(p => p.Guest.IsExecuting)) world.Outages.Gone(process.Vm, withHost: true);
+        foreach (var process in Processes) process.Guest.HasLostPower = true;
         foreach (var process in Processes) world.Storage.Abandon(this, process);
         Processes.Clear();
         _onWake.Clear();

@@ -143,7 +143,7 @@ public sealed class Player
             case "storage-drivers": _world.Storage.HasDrivers = true; break;
             case "use-copy": _world.Admin.Command(new UseCopy(new(w[2]), w.Member.Name, "operator")); break;
             case "local-disk": _world.Storage.Local[new VmName(w[2])] = w.Member.Name; break;
-            case "two-votes": _world.TwoVotes = true; break;
+            case "two-votes": _world.Corosync.IsUsed = true; break;
             case "cannot-start": w.Member.Machine.CannotStart.Add(new VmName(w[2])); break;
             case "can-start": w.Member.Machine.CannotStart.Remove(new VmName(w[2])); break;
             case "cannot-kill": w.Member.Machine.Unkillable.Add(new VmName(w[2])); break;
@@ -271,8 +271,9 @@ public sealed class Player
         }
     }
 
-    private static void Configure(Site.Builder b, ScenarioLine w)
+    private void Configure(Site.Builder b, ScenarioLine w)
     {
+        b.Devices = _world.FenceLevels.ConvertAll(level => level.Kind);
         foreach (var setting in w.Rest)
         {
             if (setting.Split('=') is not [var key, var value]) throw new StoryException($"a setting is KEY=VALUE: {setting}");
@@ -283,9 +284,10 @@ public sealed class Player
                 case "shutdown": b.Policies = b.Policies with { Shutdown = w.OneOf<ShutdownPolicy>(value) }; break;
                 case "freeze-at-most": b.Policies = b.Policies with { FreezeAtMost = TimeSpan.FromSeconds(w.Number(value)) }; break;
                 case "fencing" when value == "none": foreach (var h in b.Hosts.Keys.ToList()) b.Hosts[h] = b.Hosts[h] with { Fencing = [] }; break;
-                case "power-on": b.Policies = b.Policies with { PowerOnAfterFence = value == "on" ? PowerOnPolicy.On : PowerOnPolicy.StayOff }; break;
+                case "power-on": b.Policies = b.Policies with { PowerOnAfterFence = w.OneOf<PowerOnPolicy>(value) }; break;
                 case "watchdog": foreach (var h in b.Hosts.Keys.ToList()) b.Hosts[h] = b.Hosts[h] with { Watchdog = new WatchdogConfig("/dev/watchdog0", TimeSpan.FromSeconds(w.Number(value)), false, true) }; break;
                 case "second-link": b.OnSecondLink.AddRange(value.Split(',').Select(name => new MemberName(name))); break;
+                case "settings" when value == "init": b.IsNewSite = true; break;
                 case "observe-first": b.ObserveFirst = value == "yes"; break;
                 case "two-proofs": b.Policies = b.Policies with { RequireTwoProofs = value == "yes" }; break;
                 case "host-memory" when value.Split(':') is [var host, var size]:

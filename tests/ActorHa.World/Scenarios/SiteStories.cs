@@ -22,6 +22,14 @@ internal static class SiteStories
             case "can-sleep": world.CanSleep.Add(w.Member.Name); break;
             case "suspend": w.Member.Machine.Suspend(); break;
             case "bmc": w.Member.Machine.BmcIsDead = w.Is(2, "dead", "alive"); break;
+            case "devices": world.UseDevices([.. w.Rest.Select(w.OneOf<DeviceKind>)]); break;
+            case "cord": w.Member.Machine.Supply.SetCord(w.Is(2, "in", "out")); break;
+            case "firmware": w.Member.Machine.Supply.OnReturn = w.OneOf<PowerReturn>(2); break;
+            case "qdevice":
+                world.Corosync.IsUsed = world.Corosync.HasQDevice = true;
+                world.Corosync.IsQDeviceDead = w.Is(1, "dead", "votes");
+                break;
+            case "hypervisor": w.Member.Hypervisor.AnswersLate = w.Is(2, "late", "prompt"); break;
             case "daemon": w.Member.Hypervisor.IsRestarting = w.Is(2, "down", "up"); break;
             case "scans": w.Member.Hypervisor.ScansTimeOut = w.Is(2, "time-out", "answer"); break;
             case "migrate-out": world.Outside.Take(w.Member, w.Process(2).Vm, w.Seconds(3)); break;

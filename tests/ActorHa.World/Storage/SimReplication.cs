@@ -24,12 +24,12 @@ public sealed class SimReplication
     private (SimMember Host, BootId Boot)? _lock;
     private long _ticks;
 
-    /// <summary>It begins on the first host, with complete replicas on up to two others.</summary>
-    internal SimReplication(WorldModel world, VmName vm, int id)
+    /// <summary>It begins on its home, with complete replicas on up to two others.</summary>
+    internal SimReplication(WorldModel world, VmName vm, int id, SimMember home)
     {
-        (_world, Vm, _names, _home, Audit) = (world, vm, [vm], world.Hosts[0], new(world, this));
+        (_world, Vm, _names, _home, Audit) = (world, vm, [vm], home, new(world, this));
         _pools = world.Hosts.ToDictionary(host => host, _ => new SimPool());
-        Jobs = [.. world.Hosts.Skip(1).Take(2).Select((host, i) => new SimJob($"{id}-{i}", Zfs.Files) { Target = host })];
+        Jobs = [.. world.Hosts.Remove(home).Take(2).Select((host, i) => new SimJob($"{id}-{i}", Zfs.Files) { Target = host })];
         foreach (var host in world.Hosts.Take(3)) Array.Fill(PoolOf(host).Disks, SimVolume.Empty.With(SnapshotNow(Jobs[0])));
         world.Time.After(Second, Tick);
     }
@@ -55,6 +55,9 @@ public sealed class SimReplication
 
     /// <summary>Whether a run has sent one disk, and not yet the other.</summary>
     public bool IsBetweenDisks { get; private set; }
+
+    /// <summary>How many writes the guest has completed, on whichever host.</summary>
+    public int Writes { get; private set; }
 
     internal AuditReplication Audit { get; }
 
@@ -231,6 +234,7 @@ public sealed class SimReplication
         var disks = PoolOf(host).Disks;
         if (disks.Contains(null)) return;
         for (var disk = 0; disk < 2; disk++) disks[disk] = disks[disk]! with { Writes = disks[disk]!.Writes.Add(_world.Wall) };
+        Writes++;
         Audit.Wrote(host);
     }
 }

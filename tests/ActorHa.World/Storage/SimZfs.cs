@@ -22,11 +22,11 @@ public sealed class SimZfs(WorldModel world)
     /// <summary>The hosts on which each rollback fails.</summary>
     public HashSet<SimMember> RefusingRollbacks { get; } = [];
 
-    /// <summary>A VM's replication, which begins with the first call.</summary>
-    public SimReplication Replicate(VmName vm)
+    /// <summary>A VM's replication, which begins with the first call: on this host, or else on the first.</summary>
+    public SimReplication Replicate(VmName vm, SimMember? home = null)
     {
         if (SimReplication.Of(world, vm) is { } known) return known;
-        Guests.Add(new(world, vm, id: 100 + Guests.Count));
+        Guests.Add(new(world, vm, id: 100 + Guests.Count, home ?? world.Hosts[0]));
         return Guests[^1];
     }
 

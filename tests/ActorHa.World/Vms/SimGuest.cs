@@ -39,6 +39,9 @@ public sealed class SimGuest
     /// <summary>It ran when the journal was restored from a backup, which may know nothing of its name and disks.</summary>
     public bool IsOfLostEntries { get; set; }
 
+    /// <summary>It has ended with its host's power.</summary>
+    public bool HasLostPower { get; internal set; }
+
     /// <summary>Whether it runs.</summary>
     public GuestState State { get; set; }
 

@@ -30,6 +30,9 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     /// <summary>Its daemon is away for a moment: it can say nothing about a migration. Processes are found all the same.</summary>
     public bool IsRestarting { get; set; }
 
+    /// <summary>Scans find the processes, but it does not say in time what has become of the VMs that have none.</summary>
+    public bool AnswersLate { get; set; }
+
     /// <summary>Scans for processes get no answer in time.</summary>
     public bool ScansTimeOut { get; set; }
 
@@ -93,6 +96,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
                 CameByMigration = process?.Guest.CameByMigration == true,
                 IsInert = process?.Guest.AwaitsHandMigration == true,
             };
+        if (process is null && AnswersLate) return new() { IsIncomplete = true, IsBusy = true };
         if (process is not null) _endedBy.Remove(vm);
         return new VmActivity
         {

@@ -33,7 +33,11 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         if (!member.IsHost) return;
         var known = _boxes.Count;
         foreach (var vm in s.Vms.Keys.Where(vm => !_boxes.ContainsKey(vm)))
-            _boxes[vm] = new VmBox(world, member, vm, new VmLifecycle(member.Machine.Now, s.Config.Timers.RetryFirst));
+            _boxes[vm] = new VmBox(world, member, vm, new(member.Machine.Now, s.Config.Timers.RetryFirst)
+            {
+                MayBeRecordedAsRunning = () =>
+                    member.Mind is not { View.Quorate: true } mind || Presence.IsActiveOn(mind.State, vm, member.Name),
+            });
         if (_boxes.Count > known) Look();
     }
 
@@ -83,16 +87,12 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         if (_boxes.TryGetValue(vm, out var box)) member.Post(box, new VmTick());
     }
 
-    /// <summary>Whether the hypervisor lacks its own quorum here; it does without a host that is proven off.</summary>
-    public bool LacksVotes() => world.TwoVotes && world.Hosts.Any(other =>
-        other != member && other.Machine is not { Runs: true, Booted: true } && member.Mind?.State.Host(other.Name).IsLiving == true);
-
     /// <summary>What the hypervisors' own configurations would say.</summary>
     private void Describe(ClusterState s)
     {
         var defined = member.Hypervisor.Defined;
         defined.RemoveWhere(vm => s.Vm(vm) is var state && (state.Owner is not null || state.LastHost == member.Name));
-        var isOfAll = world.TwoVotes || world.Storage.Local.Count > 0;
+        var isOfAll = world.Corosync.IsUsed || world.Storage.Local.Count > 0;
         ImmutableArray<VmDescription> described =
             [.. s.Config.Vms.Where(vm => isOfAll || vm.Value.Driver != "qemu").Select(vm => Describe(vm.Key, vm.Value.Driver != "qemu"))];
         if (!described.SequenceEqual(_described)) member.Tell(new VmsDescribed(_described = described));
@@ -107,7 +107,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         {
             LocalDisk = isLocal ? "its disk is on storage that is not shared" : "",
             IsUnderOtherHa = false,
-            NeedsOthersOff = !isLocal && LacksVotes(),
+            NeedsOthersOff = !isLocal && world.Corosync.LacksVotes(member),
             WasDefinedHere = !isLocal && member.Hypervisor.Defined.Contains(vm),
             Disks = UnknownDisks(vm),
             Identity = identity,

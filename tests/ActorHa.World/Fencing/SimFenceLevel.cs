@@ -3,10 +3,10 @@ using ActorHa.Core;
 namespace ActorHa.World;
 
 /// <summary>
-/// The chassis: truthful unless told otherwise; a SET may be lost, ignored, come late, and is refused outside its time
-/// window, as an SNMPv3 engine does it.
+/// The devices of one fence level. They are truthful unless told otherwise. A power-off command may be lost, ignored or late. It has no
+/// effect outside its time window, which an SNMPv3 engine enforces for a chassis, and the driver for the other kinds.
 /// </summary>
-public sealed class SimChassis(WorldModel world)
+public sealed class SimFenceLevel(WorldModel world)
 {
     /// <summary>RFC 3414 section 3.2: a message further away than this from the engine's time is refused.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromSeconds(150);
@@ -21,6 +21,9 @@ public sealed class SimChassis(WorldModel world)
     private bool _once;
     private long _boots = 1;
     private Instant _started;
+
+    /// <summary>What kind they are.</summary>
+    public DeviceKind Kind { get; internal set; }
 
     /// <summary>Does not answer.</summary>
     public bool Silent { get; set; }
@@ -130,12 +133,12 @@ public sealed class SimChassis(WorldModel world)
                 return;
             }
             var lies = Glitch || (_once && !_lied.Contains((by, target)));
-            var power = Odd ?? (lies ? Power.Off : Slot(target).Powered ? Power.On : Power.Off);
+            var power = Odd ?? (lies ? Power.Off : PowerOf(Slot(target)));
             if (lies) (LastLie, Glitch, _once) = (world.Time.Now, false, false);
             if (power == Power.Off && target.Powered) LastFalseOff = world.Time.Now;
             if (power == Power.Off && Slot(target).Powered) _lied.Add((by, target));
             else _lied.Remove((by, target));
-            read = new PowerReading(power, "chassis", $"presence 1, power LED {(power == Power.Off ? 0 : power == Power.On ? 2 : 1)}");
+            read = new PowerReading(power, Name, $"presence 1, power LED {(power == Power.Off ? 0 : power == Power.On ? 2 : 1)}");
         });
         Later(by, there + back <= Patience ? there + back + SlowAgent : Patience, () =>
         {
@@ -187,37 +190,67 @@ public sealed class SimChassis(WorldModel world)
     internal void On(SimMember by, SimMachine target, Action<PowerCommandEnded> told)
     {
         if (!Hears(by, target)) { Later(by, Patience, () => told(new(false, false, "no answer"))); return; }
-        world.Time.After(TimeSpan.FromMilliseconds(5), () => Slot(target).PowerOn());
+        world.Time.After(TimeSpan.FromMilliseconds(5), () => SwitchOn(Slot(target)));
         Later(by, TimeSpan.FromMilliseconds(5), () => told(new(true, false, "accepted")));
     }
 
-    /// <summary>Compares the slot's network address with the host's own.</summary>
-    internal void Check(SimMember by, SimMachine target, string mac, Action<bool, bool, string> told)
+    /// <summary>Whether the configured plug is the host's; null = that cannot be said. An outlet can only show that it is on.</summary>
+    internal bool? IsPlugOf(SimMember by, SimMachine target, IReadOnlyList<string> macs, bool isKnownToRun)
     {
-        if (!Hears(by, target))
-        {
-            if (world.Cadence.ChecksAtOnce) Later(by, Patience, () => told(false, false, "no answer"));
-            return;
-        }
+        if (!Hears(by, target)) return null;
         Heard(by);
-        var own = Mac(Slot(target)) == mac;
-        told(own, !own, own ? "its own MAC is in its slot" : "another host's MAC is in its slot");
+        if (Kind.IsOutlet()) return isKnownToRun ? true : null;
+        return macs.Contains(Mac(Slot(target)));
     }
+
+    /// <summary>The stamp for a member's next power-off commands. That of a chassis needs an earlier answer.</summary>
+    internal ChassisStamp? StampFor(SimMember by) =>
+        Kind == DeviceKind.Chassis ? by.Fencers.Engine?.At(by.Machine.Now) : new(_boots, EngineTime, by.Machine.Now);
+
+    /// <summary>Its name in a story.</summary>
+    internal string Name => Kind.ToString().ToLowerInvariant();
 
     private TimeSpan EngineTime => world.Time.Now - _started;
 
     private SimMachine Slot(SimMachine target) => Swapped && target.Slot <= 2 ? world.Hosts[2 - target.Slot].Machine : target;
 
-    private bool Hears(SimMember by, SimMachine target) => !Silent && !target.BmcIsDead && world.Network.ReachesChassis(by);
+    private bool Hears(SimMember by, SimMachine target)
+    {
+        if (Silent || !world.Network.ReachesChassis(by)) return false;
+        if (target.BmcIsDead && this == world.Chassis) return false;
+        return Kind switch
+        {
+            DeviceKind.Bmc => target.Supply.RunsBmc,
+            DeviceKind.Plug => target.Supply.HasMains,
+            _ => world.Hosts.Any(host => host.Machine.Supply.HasMains),
+        };
+    }
 
-    private void Heard(SimMember by) => by.Fencers.Engine = new ChassisStamp(_boots, EngineTime, by.Machine.Now);
+    private Power PowerOf(SimMachine machine)
+    {
+        if (!Kind.IsOutlet()) return machine.Powered ? Power.On : Power.Off;
+        if (!machine.Supply.IsOutletOn) return Power.Off;
+        return Kind == DeviceKind.Plug && !machine.Powered ? Power.NoLoad : Power.On;
+    }
+
+    private void Heard(SimMember by)
+    {
+        if (Kind == DeviceKind.Chassis) by.Fencers.Engine = new ChassisStamp(_boots, EngineTime, by.Machine.Now);
+    }
 
     private void Hit(SimMachine machine, SimMember by)
     {
-        if (!machine.Powered) return;
-        world.Audit.Hit(machine, by);
-        machine.PowerOff(fence: true);
-        if (OnAgain is { } after) world.Time.After(after, machine.PowerOn);
+        var wasRunning = machine.Powered;
+        if (wasRunning) world.Audit.Hit(machine, by, Name);
+        if (Kind.IsOutlet()) machine.Supply.SetOutlet(isOn: false);
+        else machine.PowerOff(fence: true);
+        if (wasRunning && OnAgain is { } after) world.Time.After(after, () => SwitchOn(machine));
+    }
+
+    private void SwitchOn(SimMachine machine)
+    {
+        if (Kind.IsOutlet()) machine.Supply.SetOutlet(isOn: true);
+        else if (machine.Supply.IsLive) machine.PowerOn();
     }
 
     private void Later(SimMember by, TimeSpan delay, Action told)
