@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorHa.Simulation;
+using ActorHa.Simulation.Everyday;
 using ActorHa.World;
 
 // Runs the shipped state machines in virtual time, and searches for runs that break a promise. It needs neither
@@ -9,6 +10,7 @@ try
     var options = new Options(args);
     return options switch
     {
+        _ when options.Has("everyday") => EverydayTable.Play(options),
         _ when options.Has("seed") => Reports.OneSeed(options),
         _ when options.Text("story") is { } name => Reports.Story(name),
         _ when options.Has("rewrite") => ScenarioRewrite.Play(options.Repository),

@@ -29,6 +29,11 @@ internal static class Reports
         {
             throw new StoryException($"{file}: {e.Message}");
         }
+        catch (BreachException e)
+        {
+            Console.Error.WriteLine($"{file}: {e.Message}");
+            return 1;
+        }
         return 0;
     }
 
@@ -126,7 +131,9 @@ internal static class Reports
             : Catalogue.Of(name) is var named && faults.Any(f => f.Kind == named.Name);
     }
 
-    private static IEnumerable<Meeting> Even(List<Meeting> all, int count) => count >= all.Count ? all : Enumerable.Range(0, count).Select(i => all[(int)((long)i * all.Count / count)]);
+    /// <summary>So many of them, chosen evenly.</summary>
+    internal static IEnumerable<T> Even<T>(List<T> all, int count) =>
+        count >= all.Count ? all : Enumerable.Range(0, count).Select(i => all[(int)((long)i * all.Count / count)]);
 
     /// <summary>The totals, and the first findings as stories.</summary>
     private static void Print(Options options, Totals totals, IReadOnlyList<RunResult> found, Func<RunResult, RunResult> shrink, Coverage? table = null)

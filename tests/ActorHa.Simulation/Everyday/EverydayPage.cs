@@ -1,0 +1,63 @@
+namespace ActorHa.Simulation.Everyday;
+
+/// <summary>The tables of docs/everyday.md, which are made from the results of all cases.</summary>
+internal static class EverydayPage
+{
+    private const string Page = "docs/everyday.md";
+    private const string Marker = "<!-- The rest of this page is written by ops/simulate --everyday --rewrite. -->";
+
+    /// <summary>Whether the page shows these results, and each price still occurs. With <c>--rewrite</c> it is written first.</summary>
+    public static bool Check(List<Comparison> results, Options options)
+    {
+        var file = Path.Combine(options.Repository, Page);
+        var page = File.ReadAllText(file).ReplaceLineEndings("\n");
+        var current = $"{page.Split(Marker)[0]}{Marker}\n{string.Join('\n', Lines(results))}\n";
+        if (options.Has("rewrite")) File.WriteAllText(file, page = current);
+
+        var faults = Price.All.Except(PricesOf(results)).Select(price => $"no case has the price \"{price.Name}\" any more").ToList();
+        if (page != current) faults.Add($"{Page} is out of date: run ops/simulate --everyday --rewrite");
+        faults.ForEach(Console.Error.WriteLine);
+        return faults.Count == 0;
+    }
+
+    private static IEnumerable<Price> PricesOf(IEnumerable<Comparison> results) =>
+        Price.All.Intersect(results.SelectMany(result => result.Worse).Select(worse => worse.Price).OfType<Price>());
+
+    private static IEnumerable<string> Lines(List<Comparison> results)
+    {
+        var events = results.GroupBy(result => result.Event.Group).Select(group =>
+            EverydaySite.All.Select(site => Cell([.. group.Where(result => result.Site == site)])).Prepend(group.Key));
+        return
+        [
+            .. Table("The sites", ["site", "what it has"], EverydaySite.All.Select(site => new[] { site.Name, site.Description })),
+            .. Table("What happens", ["event", .. EverydaySite.All.Select(site => site.Name)], events),
+            .. Table("The prices", ["name", "what is worse, and why"], Price.All.Select(price => new[] { price.Name, price.Reason })),
+        ];
+    }
+
+    private static IEnumerable<string> Table(string heading, string[] columns, IEnumerable<IEnumerable<string>> rows)
+    {
+        IEnumerable<string>[] lines = [columns, columns.Select(_ => "---"), .. rows];
+        return ["", $"## {heading}", .. lines.Select(cells => $"| {string.Join(" | ", cells)} |")];
+    }
+
+    private static string Cell(List<Comparison> cases)
+    {
+        if (cases.Count == 0) return "–";
+        List<string> words = [.. Gain(cases), .. PricesOf(cases).Select(price => $"*{price.Name}*")];
+        return words.Count == 0 ? "same" : string.Join(", ", words);
+    }
+
+    private static IEnumerable<string> Gain(List<Comparison> cases)
+    {
+        if (cases[0].Event.FailedHost is null) return cases.Exists(result => result.IsBetter) ? ["better"] : [];
+        List<GuestOutcome> guests =
+        [
+            .. from result in cases
+               from guest in EverydaySite.Guests.Zip(result.Protected.Guests)
+               where guest.First.FailsOver && guest.First.Home == result.Event.FailedHost
+               select guest.Second,
+        ];
+        return [guests.Exists(guest => guest.CalledAfter is not null) ? "calls you" : $"back in {guests.Max(guest => guest.Down):0} s"];
+    }
+}

@@ -1,0 +1,180 @@
+using ActorHa.Core;
+using ActorHa.World;
+
+namespace ActorHa.Simulation.Everyday;
+
+/// <summary>Plays one event on one site, with or without ActorHa, and measures what the site's users would see.</summary>
+internal sealed class EverydayRun
+{
+    private const double Step = 0.5;
+
+    /// <summary>A run ends when nothing has been amiss for so many seconds after the event's last step.</summary>
+    private const double QuietFor = 45;
+
+    /// <summary>Whatever is still down so many seconds after the event's last step needs a person.</summary>
+    private const double GivesUpAfter = 1200;
+
+    private readonly WorldModel _world = new(seed: 1, Cadence.Agent);
+    private readonly Outcome _outcome = new();
+    private readonly EverydaySite _site;
+    private readonly SiteControls _controls;
+
+    /// <summary>Every process that each guest has had.</summary>
+    private readonly Dictionary<VmName, HashSet<SimGuest>> _processes =
+        EverydaySite.Guests.ToDictionary(guest => guest.Name, _ => new HashSet<SimGuest>());
+
+    public EverydayRun(EverydaySite site)
+    {
+        _site = site;
+        _controls = new(_world, site);
+    }
+
+    public IReadOnlyList<string> Story => _world.Story;
+
+    private bool IsQuiet =>
+        _outcome.Guests.All(guest => !guest.NeedsPerson)
+        && _world.Members.All(member => member.Mind is not null)
+        && _world.Hosts.All(host => !_world.Journal.State.Host(host.Name).IsClosed);
+
+    public Outcome PlayProtected(EverydayEvent happening)
+    {
+        try
+        {
+            _site.Protect(_world);
+            Begin(happening);
+            while (_controls.PendingSteps > 0) Advance();
+            for (double waited = 0, quiet = 0; waited < GivesUpAfter && quiet < QuietFor; waited += Step)
+            {
+                Advance();
+                quiet = IsQuiet ? quiet + Step : 0;
+            }
+        }
+        catch (BreachException)
+        {
+            _outcome.Breach = _world.Audit.Breaches[0];
+        }
+        return Finish();
+    }
+
+    /// <summary>The same site without agents. Each guest starts as soon as its own host has booted and has the storage.</summary>
+    public Outcome PlayPlain(EverydayEvent happening, double seconds)
+    {
+        foreach (var member in _world.Members)
+        {
+            member.IsInstalled = false;
+            member.Machine.PowerOn();
+        }
+        _world.Run(_world.BootTime.TotalSeconds);
+        StartGuestsAtHome();
+        Begin(happening);
+        while (_outcome.Seconds < seconds)
+        {
+            StartGuestsAtHome();
+            Advance();
+        }
+        return Finish();
+    }
+
+    private static bool IsUp(SimMember member) => member.Machine is { Runs: true, Booted: true };
+
+    private void StartGuestsAtHome()
+    {
+        foreach (var guest in EverydaySite.Guests)
+        {
+            var host = _world.Hosts[guest.Home];
+            var canStart = IsUp(host) && host.Machine is { StorageMissing: false, StorageStalls: false };
+            if (canStart && host.Hypervisor.ProcessOf(guest.Name) is null) host.Machine.SpawnByRight(guest.Name);
+        }
+    }
+
+    private void Begin(EverydayEvent happening)
+    {
+        foreach (var guest in EverydaySite.Guests)
+        {
+            var process = _world.Hosts[guest.Home].Hypervisor.ProcessOf(guest.Name)
+                ?? throw new StoryException($"{guest.Name} does not run on its host on the site {_site.Name}:\n{string.Join('\n', Story)}");
+            _processes[guest.Name].Add(process.Guest);
+        }
+        foreach (var member in _world.Members)
+            member.Machine.BootTime = TimeSpan.FromSeconds(member.IsHost ? SiteControls.HostBoot : SiteControls.WitnessBoot);
+        _world.Story.Clear();
+        _world.Say("event", happening.Name);
+        happening.Play(_controls);
+    }
+
+    private void Advance()
+    {
+        _world.Run(Step);
+        _outcome.Seconds += Step;
+        foreach (var (i, guest) in EverydaySite.Guests.Index()) Watch(guest, _outcome.Guests[i]);
+        foreach (var host in _world.Hosts) Watch(host, _outcome.Hosts[host.Number]);
+    }
+
+    private void Watch(EverydayGuest guest, GuestOutcome outcome)
+    {
+        var host = HostOf(guest);
+        if (host is not null)
+        {
+            _processes[guest.Name].Add(host.Hypervisor.ProcessOf(guest.Name)!.Guest);
+            outcome.HasMoved |= host.Number != guest.Home;
+        }
+
+        outcome.NeedsPerson = host is null || !Serves(host, guest);
+        if (!outcome.NeedsPerson) return;
+        outcome.Down += Step;
+        if (outcome.CalledAfter is null && _world.Members.Any(member => Calls(member, guest))) outcome.CalledAfter = outcome.Down;
+    }
+
+    private void Watch(SimMember host, HostOutcome outcome)
+    {
+        var other = _world.Hosts[1 - host.Number];
+        var witness = _world.Members[SiteControls.Witness];
+        if (host is { IsInstalled: true, Mind: null } && IsUp(host)) outcome.WithoutAgent += Step;
+        if (Reaches(host, other) || Reaches(host, witness)) return;
+        if (Reaches(other, witness)) outcome.Silent += Step;
+        if (host.Machine.Booted) outcome.WithoutMajority += Step;
+    }
+
+    private bool Reaches(SimMember host, SimMember other)
+    {
+        if (!IsUp(host) || !IsUp(other)) return false;
+        var hasDirectCable = _site.HasSecondLink && other.IsHost;
+        return hasDirectCable || (_controls.HasLink(host) && _controls.HasLink(other));
+    }
+
+    private SimMember? HostOf(EverydayGuest guest) =>
+        _world.Hosts.FirstOrDefault(host => host.Hypervisor.ProcessOf(guest.Name) is { Guest.IsExecuting: true });
+
+    private bool Serves(SimMember host, EverydayGuest guest)
+    {
+        if (!IsUp(host) || !_controls.HasLink(host) || host.Machine.StorageStalls) return false;
+        return _world.Storage.Replicas.Find(replica => replica.Name == guest.Name.Value)?.TakesWritesOn(host) != false;
+    }
+
+    private bool Calls(SimMember member, EverydayGuest guest) => false;
+
+    private Outcome Finish()
+    {
+        foreach (var (guest, outcome) in EverydaySite.Guests.Zip(_outcome.Guests))
+        {
+            outcome.Restarts = _processes[guest.Name].Count(process => !process.CameByMigration) - 1;
+            outcome.UncleanRestarts = _processes[guest.Name].Count(process => process.HasLostPower);
+            outcome.LostWrites = LostWritesOf(guest);
+        }
+        foreach (var (host, outcome) in _world.Hosts.Zip(_outcome.Hosts))
+        {
+            outcome.IsOff = !host.Machine.Powered;
+            outcome.Cuts = _world.Hits.Count(hit => hit.Host == host.Name);
+            outcome.Resets = host.Watchdog.Resets;
+            outcome.Boot = (host.Machine.BootTime ?? _world.BootTime).TotalSeconds;
+        }
+        return _outcome;
+    }
+
+    /// <summary>A replicated guest writes once a second. On any other storage, a lost write is a breach.</summary>
+    private int LostWritesOf(EverydayGuest guest)
+    {
+        if (SimReplication.Of(_world, guest.Name) is not { } replication) return 0;
+        return replication.Writes - replication.PoolOf(replication.Home).Disks[0]!.Writes.Count;
+    }
+}

@@ -1,0 +1,69 @@
+using ActorHa.World;
+
+namespace ActorHa.Simulation.Everyday;
+
+/// <summary>What an event has done to a site, as seen from outside. Times are seconds.</summary>
+public sealed class Outcome
+{
+    /// <summary>In the order of <see cref="EverydaySite.Guests"/>.</summary>
+    public IReadOnlyList<GuestOutcome> Guests { get; } = [.. EverydaySite.Guests.Select(guest => new GuestOutcome(guest.Name.Value))];
+
+    /// <summary>By the hosts' numbers.</summary>
+    public IReadOnlyList<HostOutcome> Hosts { get; } = [.. SiteSize.Two.Hosts.Select(host => new HostOutcome(host.Value))];
+
+    /// <summary>How long the site was watched.</summary>
+    public double Seconds { get; set; }
+
+    /// <summary>The guarantee that was broken; null = none.</summary>
+    public string? Breach { get; set; }
+}
+
+/// <summary>What has become of one guest.</summary>
+public sealed record GuestOutcome(string Name)
+{
+    /// <summary>The time in which it did not run, could not write, or could not be reached.</summary>
+    public double Down { get; set; }
+
+    /// <summary>How often it has booted again.</summary>
+    public int Restarts { get; set; }
+
+    /// <summary>How often it has ended without a shutdown.</summary>
+    public int UncleanRestarts { get; set; }
+
+    /// <summary>The time whose completed writes its disks lack in the end.</summary>
+    public int LostWrites { get; set; }
+
+    /// <summary>It is still down in the end.</summary>
+    public bool NeedsPerson { get; set; }
+
+    /// <summary>Whether it has run on the other host.</summary>
+    public bool HasMoved { get; set; }
+
+    /// <summary>How long it had been down when a member first found that it needs a person; null = none did.</summary>
+    public double? CalledAfter { get; set; }
+}
+
+/// <summary>What has become of one host.</summary>
+public sealed record HostOutcome(string Name)
+{
+    /// <summary>It is off in the end.</summary>
+    public bool IsOff { get; set; }
+
+    /// <summary>How often a fence device has cut its power.</summary>
+    public int Cuts { get; set; }
+
+    /// <summary>How often its watchdog has reset it.</summary>
+    public int Resets { get; set; }
+
+    /// <summary>The time that it needs to boot.</summary>
+    public double Boot { get; set; }
+
+    /// <summary>The time in which it was unreachable, while the other two members reached each other.</summary>
+    public double Silent { get; set; }
+
+    /// <summary>The time in which it was up, but reached no other member, or stood still.</summary>
+    public double WithoutMajority { get; set; }
+
+    /// <summary>The time in which it was up, and its agent was not.</summary>
+    public double WithoutAgent { get; set; }
+}

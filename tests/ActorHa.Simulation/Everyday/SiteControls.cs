@@ -1,0 +1,115 @@
+using ActorHa.Core;
+using ActorHa.World;
+
+namespace ActorHa.Simulation.Everyday;
+
+/// <summary>What an everyday event can do to a site, with or without ActorHa. Members are named by their numbers.</summary>
+public sealed class SiteControls(WorldModel world, EverydaySite site)
+{
+    /// <summary>The number of the witness.</summary>
+    public const int Witness = 2;
+
+    /// <summary>Seconds from a host's power-on until its services start.</summary>
+    public const int HostBoot = 120;
+
+    /// <summary>The same for the witness.</summary>
+    public const int WitnessBoot = 30;
+
+    private readonly HashSet<SimMember> _withoutLink = [];
+    private bool _isStorageDown;
+
+    /// <summary>The world.</summary>
+    public WorldModel World => world;
+
+    /// <summary>How many of the event's steps are still to come.</summary>
+    public int PendingSteps { get; private set; }
+
+    /// <summary>A member's machine.</summary>
+    public SimMachine Machine(int member) => world.Members[member].Machine;
+
+    /// <summary>Whether the site's users can reach this member.</summary>
+    public bool HasLink(SimMember member) => !_withoutLink.Contains(member);
+
+    /// <summary>Does a step later.</summary>
+    public void After(double seconds, Action step)
+    {
+        PendingSteps++;
+        world.Time.After(TimeSpan.FromSeconds(seconds), () =>
+        {
+            PendingSteps--;
+            step();
+        });
+    }
+
+    /// <summary>Begins a fault now, and ends it after this time.</summary>
+    public void For(double seconds, Action<bool> setFault)
+    {
+        setFault(true);
+        After(seconds, () => setFault(false));
+    }
+
+    /// <summary>A member's main link is down for this time.</summary>
+    public void DropLink(int member, double seconds) => For(seconds, isDown =>
+    {
+        if (isDown) _withoutLink.Add(world.Members[member]);
+        else _withoutLink.Remove(world.Members[member]);
+        world.Heal();
+        foreach (var cut in _withoutLink) world.Network.Unplug(cut, LinkConfig.Main);
+        FollowStorage();
+    });
+
+    /// <summary>The shared storage answers nobody for this time.</summary>
+    public void StopStorage(double seconds) => For(seconds, isDown =>
+    {
+        _isStorageDown = isDown;
+        FollowStorage();
+    });
+
+    /// <summary>The machine is reset, and boots.</summary>
+    public void Crash(int member)
+    {
+        Machine(member).PowerOff(fence: false);
+        Machine(member).PowerOn();
+    }
+
+    /// <summary>The machine is shut down and unplugged, and is connected again so long after the shutdown began.</summary>
+    public void TakeAway(int member, double seconds)
+    {
+        ShutDown(member, () => Machine(member).Supply.SetCord(isIn: false));
+        After(seconds, () => Machine(member).Supply.SetCord(isIn: true));
+    }
+
+    /// <summary>A clean shutdown, in the order of the agent's <c>GracefulStop</c>.</summary>
+    public void ShutDown(int number, Action whenOff)
+    {
+        var member = world.Members[number];
+        member.Tell(new StopBegun());
+        member.Command(new LeaveHost("system"));
+        Wait(secondsLeft: 90);
+
+        void Wait(int secondsLeft) => After(1, () =>
+        {
+            if (secondsLeft > 0 && IsHandingOver(member))
+            {
+                Wait(secondsLeft - 1);
+                return;
+            }
+            member.Machine.EndAll(spared: []);
+            member.Machine.PowerOff(fence: false);
+            whenOff();
+        });
+    }
+
+    private static bool IsHandingOver(SimMember member) =>
+        member.Mind is { View.Quorate: true, State: var s }
+        && s.Vms.Keys.Any(vm => s.Owns(member.Name, vm) || ZfsReplicaHosts.IsToSend(s, vm, member.Name));
+
+    private void FollowStorage()
+    {
+        foreach (var host in world.Hosts)
+        {
+            var isCutOff = site.Storage == SiteStorage.Nfs && !HasLink(host);
+            host.Machine.StorageStalls = _isStorageDown || isCutOff;
+        }
+    }
+}
