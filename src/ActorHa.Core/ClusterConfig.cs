@@ -174,6 +174,16 @@ public sealed record Timers
     /// </summary>
     [Since("0.2.0")]
     public TimeSpan PortGrace { get; init; } = TimeSpan.FromSeconds(45);
+
+    /// <summary>
+    /// A silence that a few lost heartbeats do not explain. It is <see cref="SuspectAfter"/> without the patience that a site has added to
+    /// the default.
+    /// </summary>
+    internal TimeSpan ClearSilence() =>
+        TimeSpan.FromTicks(Math.Min(SuspectAfter.Ticks, Math.Max(MindTimeout.Ticks, 2 * TimeSpan.TicksPerSecond)));
+
+    /// <summary>How long a member that was stalled or cut off listens for a host before it fences that host.</summary>
+    internal TimeSpan ListenFor(Verdict verdict) => verdict == Verdict.PoweredOff ? ClearSilence() : SuspectAfter;
 }
 
 /// <summary>Choices that are not durations.</summary>

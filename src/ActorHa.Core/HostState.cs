@@ -239,4 +239,9 @@ public sealed record PowerOnOrder(MemberName Executor, AgentRun Run, string Oper
 /// <param name="ByOperator">An operator ordered it, or had shut the host down, so the policy leaves it off.</param>
 /// <param name="Tries">The number of failed power-on orders.</param>
 /// <param name="TriedIndex">Entry of the newest of them, or of the proof.</param>
-public sealed record SwitchedOff(int Level, bool ByOperator, int Tries, long TriedIndex);
+public sealed record SwitchedOff(int Level, bool ByOperator, int Tries, long TriedIndex)
+{
+    /// <summary>It was running, and was not being shut down, when ActorHa cut its power. See <see cref="Proof.WasRunning"/>.</summary>
+    [Since("0.6.0")]
+    public bool WasRunning { get; init; }
+}

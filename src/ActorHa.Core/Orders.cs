@@ -73,13 +73,16 @@ public sealed record Orders(
     private static VmOrder OrderFor(ClusterState s, View v, VmName vm, VmState state)
     {
         var watch = VmOrder.Watch(state.Epoch);
-        if (s.Maintenance is not null) return watch;
+        var stopping = state.Stop is { } stop && s.Owns(v.Self, vm) && Mine(v, stop.Run, stop.Index)
+            ? new VmOrder(VmMode.Stop, state.Epoch, stop.Index, "", s.StopGraceOf(vm))
+            : null;
+        // The only stop that is recorded in maintenance drains a VM that has ended, on a host that is being shut down.
+        if (s.Maintenance is { } maintenance) return s.Host(v.Self).Leaving && stopping?.Index > maintenance.Index ? stopping : watch;
         var stray = state.Stray;
         if (stray?.Host == v.Self && Mine(v, stray.Run, stray.Index))
             return new(VmMode.StopStray, state.Epoch, stray.Index, "", TimeSpan.Zero);
         if (!s.Owns(v.Self, vm)) return watch;
-        if (state.Stop is { } stop && Mine(v, stop.Run, stop.Index))
-            return new(VmMode.Stop, state.Epoch, stop.Index, "", s.StopGraceOf(vm));
+        if (stopping is not null) return stopping;
         // A host with a fence pending starts nothing.
         if (s.Config.Vms.GetValueOrDefault(vm) is not { } config || s.Host(v.Self).IsClosed) return watch;
         if (state.Start is not { } start || !Mine(v, start.Run, start.Index)) return watch;

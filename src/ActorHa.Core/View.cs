@@ -192,7 +192,7 @@ public sealed record View
     public Instant? HearsSince { get; init; }
 
     /// <summary>
-    /// When this member last got a heartbeat or its quorum back, after it had heard nobody for at least <see cref="Timers.SuspectAfter"/>;
+    /// When this member last got a heartbeat or its quorum back, after it had heard nobody for at least <see cref="Timers.ClearSilence"/>;
     /// null = never. Others may have been cut off too.
     /// </summary>
     public Instant? CutOffUntil { get; init; }
@@ -246,6 +246,9 @@ public sealed record View
 
     /// <summary>The same at that time.</summary>
     public bool IsLate(Timers timers, Instant now) => now - LateAt < timers.SuspectAfter;
+
+    /// <summary>The same for signs of life of this host.</summary>
+    internal bool IsLateFor(Timers timers, MemberName host) => Now - LateAt < timers.ListenFor(Peer(host).Verdict);
 
     /// <summary>Whether any other member is heard.</summary>
     public bool HearsAnyone => Peers.Values.Any(p => p.IsHeard);

@@ -108,7 +108,7 @@ public sealed class FencerActor(
             async cancel => Answer(await plugs.ReadAsync(host, level, Timeout, cancel)),
             failure => Answer(PowerReading.Unknown(failure.Message)));
 
-        FenceExecutorInput Answer(PowerReading reading) => new(toMessage(new PowerRead(asked, reading)));
+        FenceExecutorInput Answer(PowerReading reading) => new(toMessage(new PowerRead(asked, reading, level)));
     }
 
     private void BeginCheck(CheckProtection check)

@@ -18,11 +18,12 @@ public static class ConfirmationStatusMapper
         var name = new MemberName(host);
         var peer = now.View.Peer(name);
         var request = s.Host(name).Request;
+        var isAwaited = ConfirmCommand.IsAwaited(s, now.View, name);
         var held = s.Config.Vms.Keys.Where(vm => s.Vm(vm).Wanted && Placer.IsHeld(s, vm, name));
         return new FenceConfirmationDto(
             Host: host,
-            Open: request is not null,
-            Because: WhyAskedFor(host, request, readModel),
+            Open: isAwaited,
+            Because: request is null && isAwaited ? $"{host} alone has the newest data of a VM" : WhyAskedFor(host, request, readModel),
             Request: request?.Number.Number,
             Since: request is null ? null : readModel.When(request.Index),
             PowerReads: peer.Power.ToString().ToLowerInvariant(),

@@ -4,10 +4,13 @@ using ActorHa.Ports;
 namespace ActorHa.Agent.Composition;
 
 /// <summary>The VMs that a host still owns while it shuts down.</summary>
-/// <param name="CannotRelease">True in maintenance and without quorum, when the cluster stops and releases no VM.</param>
+/// <param name="CannotRelease">True in maintenance and without quorum, when the cluster stops no VM.</param>
 /// <param name="Vms">The host's VMs, each with the time for its guest's own shutdown.</param>
 public sealed record OwnedVms(bool CannotRelease, IReadOnlyList<(VmName Vm, TimeSpan Grace)> Vms)
 {
+    /// <summary>Whether the VMs are released once their guests have ended. That needs only the quorum.</summary>
+    public bool ReleasesEnded { get; init; }
+
     /// <summary>How long they may take to be migrated, before those that are left are stopped.</summary>
     public TimeSpan MigrationTime { get; init; }
 
@@ -26,6 +29,7 @@ public sealed record OwnedVms(bool CannotRelease, IReadOnlyList<(VmName Vm, Time
             s.Maintenance is not null || !v.Quorate,
             [.. s.Vms.Keys.Where(vm => s.Owns(host, vm)).Select(vm => (vm, s.StopGraceOf(vm)))])
         {
+            ReleasesEnded = v.Quorate,
             MigrationTime = s.Config.Policies.Shutdown == ShutdownPolicy.Migrate ? s.Config.Policies.MigrationTimeout : TimeSpan.Zero,
             OrderTime = VmRelations.Of(s.Config.Vms).Ordered.Any(vm => s.Owns(host, vm)) ? StopOrder.Limit : TimeSpan.Zero,
             SendTime = s.Vms.Keys.Any(vm => ZfsReplicaHosts.IsToSend(s, vm, host)) ? s.Config.Policies.MigrationTimeout : TimeSpan.Zero,
@@ -34,7 +38,7 @@ public sealed record OwnedVms(bool CannotRelease, IReadOnlyList<(VmName Vm, Time
 
 /// <summary>
 /// Keeps the agent of a host that is shutting down alive until its VMs are released. After the agent exits, the init system signals QEMU,
-/// which quits without shutting its guest down. If no release can be recorded (no quorum, or maintenance), this class shuts the guests
+/// which quits without shutting its guest down. If the cluster stops no VM (no quorum, or maintenance), this class shuts the guests
 /// down itself.
 /// </summary>
 /// <param name="look">Returns the VMs that are still owned; null if the journal was never read.</param>
@@ -64,8 +68,9 @@ public sealed class ShutdownHandover(Func<OwnedVms?> look, IHypervisor? hypervis
         }
         if (hypervisor is null || look() is not { Vms: var left }) return;
         var ends = left.Select(v => hypervisor.StopAsync(v.Vm, v.Grace, CancellationToken.None)).ToArray();
-        // If the quorum returns, the releases can still be recorded, and this host need not be fenced.
-        await UntilAsync(() => (ends.All(e => e.IsCompleted) && !(accepted && IsAwaited())) || Past() > limit + limit);
+        // In maintenance, or if the quorum returns, the releases are recorded now, and this host need not be fenced.
+        bool IsReleaseDue() => IsAwaited() || look() is { ReleasesEnded: true, Vms.Count: > 0 };
+        await UntilAsync(() => (ends.All(e => e.IsCompleted) && !(accepted && IsReleaseDue())) || Past() > limit + limit);
     }
 
     private bool IsAwaited() => look() is { CannotRelease: false } and ({ Vms.Count: > 0 } or { SendTime.Ticks: > 0 });

@@ -31,6 +31,16 @@ public readonly record struct NewestData(bool? IsThere, string Reason)
     public static MemberName? OnlyHost(ClusterState s, VmName vm) =>
         s.Config.Hosts.Count > 1 && s.Config.Hosts.Keys.Where(host => Of(s, vm, host).IsYes).ToList() is [var only] ? only : null;
 
+    /// <summary>Whether a configured VM could start on no other host's data if this host were proven off now.</summary>
+    public static bool TiesTo(ClusterState s, VmName vm, MemberName host)
+    {
+        var (config, state) = (s.Config.Vms[vm], s.Vm(vm));
+        if (state.Replication is { } r) return r.Source == host && !ZfsReplicaHosts.CouldTakeOver(s, config, r);
+        if (state.Storage?.Host != host && state.Pin?.Host != host) return false;
+        var others = s.Config.Hosts.Keys.Where(other => other != host && config.MayRunOn(other));
+        return !others.Any(other => OfLocalDisk(state, other).IsYes && OfCopies(s, vm, other, isAlone: true).IsYes);
+    }
+
     /// <summary>The VMs that run on other hosts, but whose only complete copy is on this one.</summary>
     public static List<VmName> ServedBy(ClusterState s, MemberName host) =>
     [

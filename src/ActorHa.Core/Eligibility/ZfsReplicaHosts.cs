@@ -26,6 +26,10 @@ public static class ZfsReplicaHosts
         return reasons.Contains(null) ? null : string.Join("; ", reasons.DefaultIfEmpty("it may run on no other host"));
     }
 
+    /// <summary>Whether any replica could replace the source's disks once that is proven off.</summary>
+    internal static bool CouldTakeOver(ClusterState s, VmConfig config, VmReplication r) =>
+        r.Takeover is not null || Others(s, config, r).Any(host => WhyNoTakeover(s, config, r, host) is null);
+
     /// <summary>Whether a host that is being shut down has yet to send a VM's last writes, or is receiving them.</summary>
     public static bool IsToSend(ClusterState s, VmName vm, MemberName host)
     {
@@ -127,7 +131,8 @@ public static class ZfsReplicaHosts
 
         string LossOn(MemberName host) => WhyNot(s, config, r, host) is not null && r.EndIn(s) is { At: { } at } end
             && r.On(host).Reported > end.Index && r.ReportOf(s, host)?.Snapshot is { } snapshot
-            ? $" ({host} has the writes until {Time(snapshot.TakenAt)}, and lacks at most {Spans.Rounded(snapshot.LossAt(at))})"
+            ? $" ({host} has the writes until {Time(snapshot.TakenAt)}, "
+                + $"and lacks at most {Spans.Rounded(snapshot.LossAt(r.LastWriteBy(s, at)))})"
             : "";
     }
 

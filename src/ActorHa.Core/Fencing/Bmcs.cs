@@ -13,7 +13,7 @@ public static class Bmcs
     public static bool AreAllOf(ClusterConfig config, HostConfig host) =>
         !host.Fencing.IsEmpty && host.Fencing.All(level => level.Plugs.Any(plug => IsBmc(config.Devices[plug.Device])));
 
-    private static bool IsBmc(DeviceConfig device) =>
+    internal static bool IsBmc(DeviceConfig device) =>
         device.Driver is "redfish" or "ipmi"
         || (device.Options.TryGetValue("agent", out var agent) && Agents.Any(bmc => agent.StartsWith(bmc, StringComparison.Ordinal)));
 }

@@ -10,12 +10,23 @@ public static class ConfirmCommand
     /// </summary>
     public static readonly TimeSpan ConfirmSilence = TimeSpan.FromSeconds(60);
 
+    /// <summary>
+    /// Whether a confirmation would change anything. A host that alone has a VM's data gets no fence request, but an operator can choose
+    /// an older copy only after its proof.
+    /// </summary>
+    public static bool IsAwaited(ClusterState s, View v, MemberName host)
+    {
+        if (s.Host(host).IsClosed) return true;
+        var isLost = s.Host(host).IsLiving && v.Peer(host).Verdict is Verdict.Silent or Verdict.PoweredOff;
+        return isLost && s.Config.Vms.Keys.Any(vm => SilentHostNeed.HasOnlyData(s, vm, host));
+    }
+
     /// <summary>An operator's confirmation counts as proof (docs/safety.md), so it is refused while any evidence contradicts it.</summary>
     internal static Decision Confirm(ClusterState s, View v, ConfirmFence c)
     {
         if (!s.Config.Hosts.ContainsKey(c.Host)) return Decision.Refused($"there is no host {c.Host}");
-        if (s.Host(c.Host).Request is not { } request)
-            return Decision.Refused($"there is no open fence request against {c.Host}: nothing to confirm");
+        if (!IsAwaited(s, v, c.Host)) return Decision.Refused($"there is no open fence request against {c.Host}: nothing to confirm");
+        if (s.Host(c.Host).Request is not { } request) return RequestAndConfirm(s, v, c);
         if (c.TypedName != c.Host.Value)
             return Decision.Refused($"you typed \"{c.TypedName}\", the host is {c.Host}: nothing is confirmed");
         // A host cannot be confirmed off from itself: its agent is running, and its VMs may be too.
@@ -34,6 +45,14 @@ public static class ConfirmCommand
             $"{c.Operator} confirms that {c.Host} is without power{takes.Behind}",
             fenced.AddRange(takes.Events),
             [peer.Evidence]);
+    }
+
+    private static Decision RequestAndConfirm(ClusterState s, View v, ConfirmFence c)
+    {
+        if (PowerCommands.RefuseRequest(s, v, c.Host) is { } refusal) return refusal;
+        var requested = FenceBrake.Requested(s, c.Host, v.Self, FenceReason.Operator, c.Operator);
+        var confirmed = Confirm(requested.Apply(s, s.Index + 1), v, c);
+        return confirmed.Acts ? confirmed with { Events = [requested, .. confirmed.Events] } : confirmed;
     }
 
     /// <summary>Another running host that may know the power state, which a witness does not read; null = none.</summary>

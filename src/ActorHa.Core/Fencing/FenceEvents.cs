@@ -161,7 +161,9 @@ public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Inca
             Fences = h.Fences + (r.Operator is null && !WasShutDown ? 1 : 0),
             Announced = null,
             Leaving = false,
-            SwitchedOff = Proof.ByDevice ? new SwitchedOff(r.Level, r.Operator is not null || StaysOff, 0, index) : h.SwitchedOff,
+            SwitchedOff = Proof.ByDevice
+                ? new SwitchedOff(r.Level, r.Operator is not null || StaysOff, 0, index) { WasRunning = Proof.WasRunning && !h.Leaving }
+                : h.SwitchedOff,
             LastFenced = Proof.ByDevice ? index : h.LastFenced,
             Drill = h.Drill is { } d && d.Request == Request ? d with { Off = index, Visible = Proof.Visible } : h.Drill,
         });
@@ -179,6 +181,10 @@ public sealed record Proof(string Method, ImmutableArray<string> Says, TimeSpan?
     /// <summary>An operator's confirmation.</summary>
     public const string Person = "person";
 
+    /// <summary>The device showed the host running before the cut. It is noted only under <see cref="PowerOnPolicy.Restore"/>.</summary>
+    [Since("0.6.0")]
+    public bool WasRunning { get; init; }
+
     /// <summary>Whether the device powered it off, with or without a second proof.</summary>
     [JsonIgnore]
     public bool ByDevice => Method == Device || Method.StartsWith($"{Device} and ", StringComparison.Ordinal);
@@ -193,6 +199,16 @@ public sealed record PowerOnOrdered(MemberName Host, MemberName Executor, AgentR
         PowerOn = new PowerOnOrder(Executor, Run, Operator, index),
         Drill = h.Drill is { On: 0 } d ? d with { On = index } : h.Drill,
     });
+}
+
+/// <summary>An operator has ordered a fenced host to be off, so ActorHa does not give its power back.</summary>
+[Since("0.6.0")]
+public sealed record HostKeptOff(MemberName Host) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).SwitchedOff is { } off
+        ? s.With(Host, h => h with { SwitchedOff = off with { ByOperator = true, WasRunning = false }, PowerOn = null })
+        : s;
 }
 
 /// <summary>The power-on was executed, or has failed.</summary>

@@ -59,8 +59,9 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         return WhyUnneeded();
     }
 
-    private Refusal? WhyStale() =>
-        v.IsLate(_timers) ? Waits($"{v.Self} was stalled or is behind: it waits for heartbeats before it powers {host} off") : null;
+    private Refusal? WhyStale() => v.IsLateFor(_timers, host)
+        ? Waits($"{v.Self} was stalled or is behind: it waits for heartbeats before it powers {host} off")
+        : null;
 
     private Refusal? WhyUnneeded()
     {

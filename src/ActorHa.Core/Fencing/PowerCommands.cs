@@ -6,6 +6,8 @@ internal static class PowerCommands
     public static Decision PowerOff(ClusterState s, View v, PowerHost c)
     {
         var isOff = s.Host(c.Host) is { IsLiving: false, Joined.Number: > 0 } && !v.Peer(c.Host).IsHeard;
+        if (isOff && s.Host(c.Host) is { SwitchedOff: { WasRunning: true, ByOperator: false } } && WhyNotOff(s, v, c.Host) is null)
+            return Decision.Record("power off", $"{c.Operator} keeps {c.Host} off", new HostKeptOff(c.Host));
         if (isOff && s.Host(c.Host).PowerOn is { } waiting) return PowerRules.Drop(c.Host, waiting, $"{c.Operator} requested a power-off");
         if (isOff && s.Config.Hosts.ContainsKey(c.Host))
             return WhyNotOff(s, v, c.Host) is { } why ? Decision.Refused(why) : Decision.Already(OffAlready(v, c.Host));

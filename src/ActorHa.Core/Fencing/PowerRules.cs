@@ -135,7 +135,8 @@ internal static class PowerRules
                     $"{host} was fenced {h.Fences} times: it stays off until released (actorha host release {host})");
                 continue;
             }
-            if ((WhyNot(s, v, host) ?? WhyNotYet(s, v, host)) is { } why) { no.Say(host.Value, why); continue; }
+            var why = WhyNot(s, v, host) ?? WhyNotYet(s, v, host) ?? HypervisorQuorum.WhyNoAutomaticPowerOn(s, v, host);
+            if (why is not null) { no.Say(host.Value, why); continue; }
             // The surviving host powers it on. The witness steps in if no host does.
             var turn = v.IsHost ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter;
             var waits = PendingPowerOff.MayCome(s, v with { Now = v.Now - turn }, host)
@@ -151,15 +152,25 @@ internal static class PowerRules
     }
 
     private static bool IsWantedBack(ClusterState s, View v, MemberName host) =>
-        s.Config.Policies.PowerOnAfterFence != PowerOnPolicy.StayOff
+        IsWantedByPolicy(s, host)
         || s.Derived.FollowedReplicas.Any(vm => s.Vm(vm).Replication?.Source == host && ZfsReplicaHosts.IsSourceAwaited(s, v, vm));
+
+    /// <summary>Somebody may be working on a host that was off before its fence, so <c>restore</c> leaves that off.</summary>
+    private static bool IsWantedByPolicy(ClusterState s, MemberName host) => s.Config.Policies.PowerOnAfterFence switch
+    {
+        PowerOnPolicy.On => true,
+        PowerOnPolicy.Restore => s.Host(host).SwitchedOff is { WasRunning: true },
+        _ => false,
+    };
 
     /// <summary>Hosts that the policy powers on without quorum, because quorum may never return without them.</summary>
     public static IEnumerable<MemberName> AgainWithoutQuorum(ClusterState s, View v) =>
-        s.Config.Policies.PowerOnAfterFence == PowerOnPolicy.StayOff || s.Maintenance is not null
-            ? []
-            : s.Hosts.Where(e => StaysOff(e.Value) && e.Value.Fences < s.Config.Policies.MaxFences && IsDue(v, e.Key)
-                && WhyNotWithoutQuorum(s, v, e.Key) is null).Select(e => e.Key);
+        from host in s.Hosts.Keys
+        where StaysOff(s.Host(host)) && IsWantedByPolicy(s, host)
+        where s.Maintenance is null && s.Host(host).Fences < s.Config.Policies.MaxFences
+        where IsDue(v, host) && WhyNotWithoutQuorum(s, v, host) is null
+        where HypervisorQuorum.WhyNoAutomaticPowerOn(s, v, host) is null
+        select host;
 
     /// <summary>The first attempt is immediate. Each later one waits until the time without quorum has doubled.</summary>
     private static bool IsDue(View v, MemberName host) => !v.OnWithoutQuorum.TryGetValue(host, out var on)

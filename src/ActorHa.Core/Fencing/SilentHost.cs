@@ -33,7 +33,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
             return Waits($"{host} is {_seems}: the surviving host comes first");
         if (LostHosts.NobodyToTakeOver(s, v, host))
             return Alarm(AlarmKind.Brake, $"{host} is {_seems}; no other host is alive to take its VMs");
-        return v.IsLate(_timers)
+        return v.IsLateFor(_timers, host)
             ? Waits($"{v.Self} was stalled or is behind: it waits for heartbeats before it requests fencing of {host}")
             : null;
     }
@@ -60,7 +60,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
         if (!peer.EverHeard && v.Now - v.Started < _timers.StartupGrace)
             return Waits(
                 $"{v.Self} has not heard {host} since it could first read the journal: "
-                + "it does not fence a host that it has never seen alive");
+                + $"it may be booting, and has {_timers.StartupGrace.TotalSeconds:0} s from then");
         // A restarting switch brings its ports up at different times (decision 0037).
         if (v.CutOffUntil > Lived && v.Now - v.CutOffUntil < _timers.PortGrace)
             return Waits(

@@ -13,13 +13,14 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
     public Refusal? WhyNot()
     {
         if (MayRunGuests) return null;
+
+        // The proof of a host that is off ends no guest. It bounds a replica's loss, and lets an operator accept that loss.
+        var tied = First(vm => HasOnlyData(s, vm, host));
+        if (tied is not null && v.Peer(host).Verdict == Verdict.PoweredOff) return null;
+
         var waiting = First(WaitsForAnAnswer);
         var added = First(IsNewAndNotFound);
-        if ((waiting ?? added) is not { } vm)
-        {
-            var seems = LostHosts.Say(v.Peer(host).Verdict);
-            return new(host.Value, $"{host} is {seems}; it has no VMs to fail over, so it is not fenced", AlarmKind.NothingToRecover);
-        }
+        if ((waiting ?? added) is not { } vm) return new(host.Value, WhyNothingComesBack(tied), AlarmKind.NothingToRecover);
         if (!_state.Leaving) return null;
 
         // A host that was shut down may be in a firmware update. One that reports power off loses nothing by its proof (decision 0060).
@@ -28,6 +29,18 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
             host.Value,
             $"{vm} waits for {host}, which was shut down and may be rebooting: it is not fenced (or run actorha power off {host})",
             AlarmKind.VmWaits);
+    }
+
+    /// <summary>Whether a VM would fail over from this host, if only another host had its data.</summary>
+    public static bool HasOnlyData(ClusterState s, VmName vm, MemberName host) =>
+        Placer.IsHeld(s, vm, host) && NewestData.TiesTo(s, vm, host);
+
+    private string WhyNothingComesBack(VmName? tied)
+    {
+        var seems = $"{host} is {LostHosts.Say(v.Peer(host).Verdict)}";
+        if (tied is null) return $"{seems}; it has no VMs to fail over, so it is not fenced";
+        return $"{seems}; it alone has the newest data of {tied}, so it is not fenced. Bring {host} back to lose nothing. "
+            + $"To use an older copy, first run actorha power off {host} --force, or unplug it and run actorha fence confirm {host}";
     }
 
     /// <summary>Whether the host may run a guest that could run elsewhere, or that keeps another one from starting.</summary>
@@ -42,7 +55,7 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
 
     private bool IsHeldThere(VmName vm)
     {
-        if (Placer.IsHeld(s, vm, host)) return true;
+        if (Placer.IsHeld(s, vm, host) && !NewestData.TiesTo(s, vm, host)) return true;
         if (s.Vm(vm).Operation is { IsMigration: true } migration && migration.Involves(s, host)) return true;
         return DiskConflictOf(vm)?.Host == host;
     }
@@ -50,7 +63,7 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
     /// <summary>Whether the VM waits for the host's search, for its vote in the hypervisor's cluster, or to use a replica.</summary>
     private bool WaitsForAnAnswer(VmName vm)
     {
-        if (Searches.WaitsFor(s, vm, host)) return true;
+        if (Searches.WaitsFor(s, vm, host) && !HasOnlyData(s, vm, host)) return true;
         if (ZfsReplicaHosts.HasAllWritesOf(s, vm, host)) return true;
         if (DiskConflictOf(vm) is { Unmanaged: null } conflict && s.Vm(conflict.Other).Search?.Awaits(host) == true) return true;
         if (asker != v.Self && MayWaitUnseen(vm)) return true;

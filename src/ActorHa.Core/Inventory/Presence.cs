@@ -101,7 +101,7 @@ public readonly record struct Presence(PresenceReason Reason)
         if (s.IsObserving) return ObservedHost.Of(s, host).ConfigNumber == 0 ? PresenceReason.Unanswered : PresenceReason.Unguarded;
         if (state.Search is { } search && (search.Awaits(host) || search.Postponed.Contains(host))) return PresenceReason.Unanswered;
         if (s.OperationOf(vm) is { IsMigrating: true, Migration: null }) return PresenceReason.Unanswered;
-        if (!s.IsOwned(vm) && h.Reported < state.Added) return PresenceReason.Unanswered;
+        if (!s.IsOwned(vm) && HostReports.IsToLook(s, h, vm)) return PresenceReason.Unanswered;
         return ArePeopleFree(s) ? PresenceReason.Unguarded : PresenceReason.None;
     }
 

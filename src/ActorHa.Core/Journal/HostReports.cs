@@ -46,7 +46,8 @@ internal static class HostReports
     public static bool IsToLook(ClusterState s, HostState h, VmName vm)
     {
         if (h.Reported >= s.Vm(vm).Added) return false;
-        if (h.IsLiving) return true;
+        // A VM that was found on another host is no longer new to a host that has been shut down.
+        if (h.IsLiving) return !h.Leaving || s.Vm(vm).Epoch == Epoch.None;
         // No agent has ever run there, but its hypervisor may be running.
         return h.Joined == Incarnation.None && CountsFor(s, h, vm) && s.Config.Vms.GetValueOrDefault(vm)?.HasOtherStarters == true;
     }

@@ -60,7 +60,7 @@ internal sealed class PeerTracker(DecisionContext context)
     /// <summary>The network works. If nobody has been heard for long enough, this member was cut off until now.</summary>
     private void EndCutOff(Timers timers)
     {
-        var wasCutOff = context.View.HearsSince is null && context.Now - _hearsNobodySince >= timers.SuspectAfter;
+        var wasCutOff = context.View.HearsSince is null && context.Now - _hearsNobodySince >= timers.ClearSilence();
         if (wasCutOff) context.View = context.View with { CutOffUntil = context.Now };
     }
 }

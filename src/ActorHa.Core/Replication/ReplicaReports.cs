@@ -28,6 +28,7 @@ internal static class ReplicaReports
         if (r is null || r.Since < s.Restored)
             return facts is { HasLocalDisks: true, Home: { } home } ? UnsentWritesRules.Begin(s, v, vm, facts, home) : null;
         return ReplicaSources.Resumed(s, v, vm, r)
+            ?? LastWrites.Follow(s, v, vm, r, facts)
             ?? ReplicaSources.Moved(s, v, vm, r, facts)
             ?? ReplicaSources.Ended(s, v, vm, r)
             ?? Abandoned(s, v, vm, r, facts)
@@ -48,6 +49,7 @@ internal static class ReplicaReports
         if (r.Takeover is not { Host: var host } || r.StepOf(s, host) is not null) return null;
         if (r.On(host).Step is not null)
             return Record($"{host} was lost while it took {vm} over", new ReplicationStepEnded(vm, host, "the host was lost"));
+        if (host == r.Source) return Record($"{host} still has the current data of {vm}", new VmTakeoverDropped(vm));
         // The old files of a third host may have put the configuration there.
         if (facts?.Home is not { } home || home == host) return null;
         // A host that is down may have moved the configuration in its own files, and those may win when it returns.
@@ -60,7 +62,7 @@ internal static class ReplicaReports
     {
         if (facts is not { HasLocalDisks: true } || (facts.Home ?? r.Source) != r.Source || r.StepOf(s, v.Self) is not null) return null;
         var (self, end) = (v.Self, r.EndIn(s));
-        var (use, problem) = self == r.Source ? (ReplicaUse.None, Problem(s, r, facts)) : Judge(s.Config.Vms[vm], v, r, end, facts);
+        var (use, problem) = self == r.Source ? (ReplicaUse.None, Problem(s, r, facts)) : Judge(s, v, s.Config.Vms[vm], r, facts);
         var report = new ReplicaReport(s.Host(self).Joined, use, problem, r.CurrentOn(self, facts.Snapshot));
         var exact = report with { Former = r.FormerOn(self, facts.Snapshot) };
         if (exact.Former is not null && s.AllRead(new VmReplicaReported(vm, self, exact, []))) report = exact;
@@ -77,7 +79,7 @@ internal static class ReplicaReports
         static string Names(IEnumerable<KeptCopy> copies) => string.Join(", ", copies.Select(copy => copy.Name));
     }
 
-    private static (ReplicaUse, string?) Judge(VmConfig config, View v, VmReplication r, SourceEnd? end, ReplicationFacts facts)
+    private static (ReplicaUse, string?) Judge(ClusterState s, View v, VmConfig config, VmReplication r, ReplicationFacts facts)
     {
         var self = v.Self;
         if (facts.LacksRoom)
@@ -88,9 +90,10 @@ internal static class ReplicaReports
             return (ReplicaUse.None, $"{self} has no snapshot of all its current disks");
         if (facts.HasSharedDisks && !config.MixedDisks)
             return (ReplicaUse.Move, "its shared disks would be newer than its replicated ones (mixed-disks = yes accepts that)");
-        if (ReplicaSources.IsAhead(snapshot, end?.At ?? v.Wall))
+        var end = LastWrites.PoweredUntil(s, v, r);
+        if (LastWrites.IsAhead(snapshot, end))
             return (ReplicaUse.Move, $"the clock of {r.Source} is ahead of that of {self}");
-        return snapshot.TakenAt >= ZfsReplicaHosts.Oldest(config, end?.At ?? v.Wall)
+        return snapshot.TakenAt >= ZfsReplicaHosts.Oldest(config, r.LastWriteBy(s, end))
             ? (ReplicaUse.Failover, null)
             : (ReplicaUse.Move, $"the replica on {self} is older than max-data-loss");
     }

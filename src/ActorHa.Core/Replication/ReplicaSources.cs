@@ -3,15 +3,9 @@ namespace ActorHa.Core;
 /// <summary>Rule 25: which host has a replicated VM's current data, and what was lost on the way there.</summary>
 internal static class ReplicaSources
 {
-    /// <summary>Clocks that differ by more than this would make a stated loss too small.</summary>
-    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(5);
-
     /// <summary>Whether a host is not known to be down. In observe mode and under maintenance nobody proves that.</summary>
     public static bool IsUp(ClusterState s, View v, MemberName host) =>
         s.Host(host).IsLiving && (host == v.Self || v.Peer(host).Verdict is not (Verdict.Silent or Verdict.PoweredOff));
-
-    /// <summary>Whether a snapshot is from after the last write that it can have, so that a clock is wrong.</summary>
-    public static bool IsAhead(ReplicaSnapshot snapshot, DateTimeOffset lastWrite) => snapshot.TakenAt > lastWrite + ClockTolerance;
 
     /// <summary>The event by which a VM goes on with a copy that may lack writes, given that copy's newest snapshot.</summary>
     public static VmSourceChanged Changed(ClusterState s, View v, VmName vm, MemberName host, ReplicaSnapshot? newest)
@@ -21,8 +15,9 @@ internal static class ReplicaSources
         if (r.CompleteIn(s) is { } complete && complete.Host == host && snapshot.TakenAt >= complete.Snapshot.TakenAt)
             return new(vm, host, v.Wall, snapshot, TimeSpan.Zero);
         var lastWrite = r.EndIn(s)?.At ?? r.Takeover?.LastWrite ?? v.Wall;
-        if (IsAhead(snapshot, lastWrite)) return new(vm, host, v.Wall, snapshot, null);
-        return new(vm, host, v.Wall, snapshot, new[] { snapshot.LossAt(lastWrite), TimeSpan.FromSeconds(1) }.Max());
+        if (LastWrites.IsAhead(snapshot, lastWrite)) return new(vm, host, v.Wall, snapshot, null);
+        var loss = snapshot.LossAt(r.LastWriteBy(s, lastWrite));
+        return new(vm, host, v.Wall, snapshot, new[] { loss, TimeSpan.FromSeconds(1) }.Max());
     }
 
     /// <summary>What is recorded when a host adopts the process that a migration from the source has brought.</summary>
@@ -100,7 +95,7 @@ internal static class ReplicaSources
 
     private static Decision Lost(ClusterState s, View v, VmName vm, VmReplication r)
     {
-        var end = new SourceEnd(s.Host(r.Source).Joined, IsOrderly: r.EndIn(s) is not null, v.Wall);
+        var end = new SourceEnd(s.Host(r.Source).Joined, IsOrderly: r.EndIn(s) is not null, LastWrites.PoweredUntil(s, v, r));
         var heard = v.Peer(r.Source).LivedAt;
         var silence = new SourceSilence(v.Wall - (v.Now - (heard ?? v.Started)), WasHeard: heard is not null);
         var ended = new VmSourceEnded(vm, end with { Silence = silence });

@@ -58,7 +58,7 @@ internal static class ReplicationRules
         // These steps only save data, so they wait neither for the host's admission nor for the end of a maintenance.
         var protection = JobRules.Disabling(s, v, vm, r) ?? Keeping(s, v, vm, r);
         if (s.Maintenance is not null || !s.Host(v.Self).IsFit) return protection;
-        var data = v.Self == r.Source ? Migration(s, v, vm, r) : Takeover(s, v, vm, r);
+        var data = v.Self == r.Source ? Migration(s, v, vm, r) ?? TakingBack(s, v, vm, r) : Takeover(s, v, vm, r);
         return data ?? protection ?? JobRules.Enabling(s, v, vm, r) ?? LastRun(s, v, vm, r) ?? Discarding(v, r);
     }
 
@@ -77,7 +77,7 @@ internal static class ReplicationRules
         if (ReplicaReports.FactsSince(v, vm, 0) is not { } facts) return null;
         var oldest = r.CompleteIn(s) is { } complete && complete.Host == v.Self
             ? complete.Snapshot.TakenAt
-            : ZfsReplicaHosts.Oldest(s.Config.Vms[vm], lastWrite);
+            : ZfsReplicaHosts.Oldest(s.Config.Vms[vm], r.LastWriteBy(s, lastWrite));
         var isDoubtful = r.NotBefore is not null && r.CurrentOn(v.Self, facts.Snapshot) is null;
         var mayHaveUnsentWrites = isDoubtful || r.On(v.Self).Outdated is not null;
         return new(TakeOver)
@@ -88,6 +88,20 @@ internal static class ReplicationRules
             // An older look may still show the jobs that ActorHa has just enabled as disabled.
             Jobs = [.. facts.Jobs.Where(job => job.IsEnabled || v.Storage[vm].AsOf < r.Changed).Select(job => job.Id)],
         };
+    }
+
+    /// <summary>
+    /// Old files have put the configuration on a host with an outdated copy, which is now proven off. The VM cannot start without its
+    /// configuration, and that host is not powered on with it. So the source takes the configuration, and leaves its disks as they are.
+    /// </summary>
+    private static ReplicationStep? TakingBack(ClusterState s, View v, VmName vm, VmReplication r)
+    {
+        if (r.Takeover is not null || ReplicaReports.FactsSince(v, vm, r.Changed) is not { Home: { } home } facts) return null;
+        if (r.On(home).Outdated is null || s.Host(home).IsLiving) return null;
+        // An older member would take this step for a takeover of a replica.
+        if (!NeedsItsData(Purpose.GetData, s, v, vm, v.Self) || !s.AllRead(new VmWritesStopped(vm, null))) return null;
+        var enabled = facts.Jobs.Where(job => job.IsEnabled).Select(job => job.Id);
+        return new(TakeOver) { Peer = home, RollsBackFrom = DateTimeOffset.MaxValue, Jobs = [.. enabled] };
     }
 
     private static bool NeedsItsData(Purpose purpose, ClusterState s, View v, VmName vm, MemberName owner) =>
@@ -114,6 +128,7 @@ internal static class ReplicationRules
     private static bool IsSettled(ClusterState s, View v, VmName vm, VmReplication r, FailedStep failed) => failed.Step.Action switch
     {
         Migrate => s.PhaseOf(vm) == VmPhase.Active || v.SinceLearned(failed.Index) > OfferAgainAfter,
+        TakeOver when v.Self == r.Source => s.PhaseOf(vm) == VmPhase.Active,
         TakeOver => s.Host(r.Source).IsLiving || (!s.Owns(v.Self, vm) && v.SinceLearned(failed.Index) > OfferAgainAfter),
         Send => !s.IsGoingDown(v.Self),
         _ => ReplicaReports.FactsSince(v, vm, r.Changed)?.Home is not null && Next(s, v, vm, r) is null,

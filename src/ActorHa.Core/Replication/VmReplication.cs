@@ -32,6 +32,17 @@ public sealed record VmReplication(MemberName Source, long Since)
     [Since("0.5.0")]
     public CompleteReplica? Complete { get; init; }
 
+    /// <summary>Set while the VM has stayed stopped on its source. Read it with <see cref="StoppedIn"/>.</summary>
+    [Since("0.6.0")]
+    public SourceStop? Stopped { get; init; }
+
+    /// <summary>The stop that holds for the present source in its newest boot; null = none.</summary>
+    public SourceStop? StoppedIn(ClusterState s) =>
+        Stopped is { } stop && stop.Index > Since && stop.Incarnation == s.Host(Source).Joined ? stop : null;
+
+    /// <summary>The latest time at which the VM can have written, if its source had power until <paramref name="end"/>.</summary>
+    public DateTimeOffset LastWriteBy(ClusterState s, DateTimeOffset end) => StoppedIn(s) is { } stop && stop.At < end ? stop.At : end;
+
     /// <summary>One host's.</summary>
     public HostReplica On(MemberName host) => Hosts.GetValueOrDefault(host) ?? HostReplica.Unknown;
 
@@ -71,7 +82,7 @@ public sealed record VmReplication(MemberName Source, long Since)
 /// <summary>The end of a boot of the host with a VM's current data.</summary>
 /// <param name="Incarnation">The boot.</param>
 /// <param name="IsOrderly">It was shut down, which is meant to lose nothing.</param>
-/// <param name="At">When its proof was known, so that no write can be later; null = it is not proven off.</param>
+/// <param name="At">Since when it is known to be off, so that no write can be later; null = it is not proven off.</param>
 public sealed record SourceEnd(Incarnation Incarnation, bool IsOrderly, DateTimeOffset? At)
 {
     /// <summary>The entry that recorded it.</summary>

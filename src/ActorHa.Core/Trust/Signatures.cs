@@ -51,7 +51,7 @@ public static class Signatures
     }
 
     /// <summary>The entry and its stored form, with a signature if this member has the key. That covers all bytes before it.</summary>
-    internal static (JournalEntry Entry, byte[] Bytes) Sign(ClusterState s, JournalEntry entry, IJournalKeys? keys)
+    public static (JournalEntry Entry, byte[] Bytes) Sign(ClusterState s, JournalEntry entry, IJournalKeys? keys)
     {
         var bytes = JournalCodec.Encode(entry);
         if (KeyFor(s, entry.Events) is not { } key || keys?.CanSign(key) != true) return (entry, bytes);

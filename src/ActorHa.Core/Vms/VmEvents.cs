@@ -10,6 +10,8 @@ public sealed record VmAssigned(VmName Vm, MemberName Host, Incarnation Incarnat
             Owner = new Owner(Host, Incarnation),
             Epoch = Epoch,
             LastHost = Host,
+            // In the same entry, because the source may start the VM and fail before anybody else has read this.
+            Replication = v.Replication is { Stopped: not null } r && r.Source == Host ? r with { Stopped = null } : v.Replication,
             Start = null,
             Stop = null,
             Active = false,

@@ -13,7 +13,9 @@ internal static class VmRules
             if (WhyDropMove(s, v, own) is { } why)
                 return Decision.Record("move-dropped", $"{vm} stays on {v.Self}: {why}", new VmMoveDropped(vm, why));
             if ((StopReasons.WhyLeave(s, v, own) ?? WhyNotStay(s, v, own)) is not { } reason) continue;
-            if (s.Maintenance is not null) { no.Say(vm.Value, $"{vm} stays: maintenance ({reason})"); continue; }
+            // A host that is shut down with VMs on record would be fenced when the maintenance ends, perhaps in a firmware update.
+            var isLeftBehind = s.Host(v.Self).Leaving && seen.IsGone;
+            if (s.Maintenance is not null && !isLeftBehind) { no.Say(vm.Value, $"{vm} stays: maintenance ({reason})"); continue; }
             if (VmEligibility.WhyNotStop(s, v, vm) is { } busy) { no.Say(vm.Value, $"{vm} {busy}: {reason}"); continue; }
             if ((StopOrder.WhyNotYet(s, v, own) ?? ClusterStopRules.WhyNotYet(s, v, own)) is { } order)
             {

@@ -16,6 +16,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
 
     private readonly SignsOfLife _signs = new(started);
     private readonly PeerQueries _queries = new();
+    private readonly OffReadings _offReadings = new();
 
     // The peer according to the journal.
     private bool _isHost = isHost;
@@ -46,6 +47,9 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
 
     private Instant LastSign => _signs.Last;
 
+    /// <summary>The last sign of life of the peer's agent, or of another of its processes.</summary>
+    private Instant LastResponse => _answeredAt > LastSign ? _answeredAt.Value : LastSign;
+
     /// <summary>The next time at which the view may change, or a query is due, without any message.</summary>
     public Instant NextLook(Instant now)
     {
@@ -69,7 +73,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         {
             case BeatHeard beat: OnHeartbeat(beat); break;
             case PeerSighted sighting: _signs.TryAdd(sighting.Boot, sighting.Sequence, sighting.At, _isHost); break;
-            case PowerAnswered power: _queries.OnPowerRead(power, now); break;
+            case PowerAnswered power: OnPowerRead(power, now); break;
             case ProbeAnswered probe: OnProbeEnded(probe); break;
             case BootKnown known: OnBootKnown(known, now); break;
         }
@@ -99,6 +103,12 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         if (_signs.TryAdd(beat.Boot, beat.Sequence, beat.At, _isHost)) _lastValidBeat = beat;
     }
 
+    private void OnPowerRead(PowerAnswered power, Instant now)
+    {
+        _queries.OnPowerRead(power, now);
+        _offReadings.Add(power, now, LastResponse, _timers.Settle);
+    }
+
     private bool IsStalled(BeatHeard? beat) => beat?.DecisionLoopAge > _timers.MindTimeout;
 
     private void OnProbeEnded(ProbeAnswered probe)
@@ -114,7 +124,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     /// <summary>Whether the peer was unreachable until it answered the probe that was sent at that time.</summary>
     private bool WasOutOfReach(Instant asked)
     {
-        var before = _answeredAt > LastSign ? _answeredAt.Value : LastSign;
+        var before = LastResponse;
         if (asked - before < _timers.SuspectAfter) return false;
 
         // Probes must have failed until just now. A member that was stalled and sent none knows nothing about reachability.
@@ -195,6 +205,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
             // While the peer boots, another member may hear it a moment before we do.
             Direct = IsRecent(_lastBeat?.At, now) || IsRecent(_signs.FirstHeardAt, now),
             Power = power?.Power ?? Power.Unknown,
+            OffSince = _offReadings.Since(now, LastResponse),
             ConfigNumber = _lastValidBeat?.ConfigNumber ?? 0,
             JournalPosition = _lastValidBeat?.JournalPosition ?? 0,
         };

@@ -48,6 +48,9 @@ public sealed record PeerView
     /// </summary>
     public Instant? AnsweredAt { get; init; }
 
+    /// <summary>Since when its fence device has read "off" without a break; null = it has not.</summary>
+    public Instant? OffSince { get; init; }
+
     /// <summary>When it became reachable again, after probes had failed for <see cref="Timers.SuspectAfter"/>; null = never.</summary>
     public Instant? ReachedAt { get; init; }
 
@@ -80,6 +83,7 @@ public sealed record PeerView
         && Boot == other.Boot
         && BootLearnedAt == other.BootLearnedAt
         && ReachedAt == other.ReachedAt
+        && OffSince == other.OffSince
         && Evidence == other.Evidence;
 }
 

@@ -85,6 +85,18 @@ public sealed class HandOverTests
         await EndsAsync(leaves);
     }
 
+    [Fact]
+    public async Task In_maintenance_a_shutdown_waits_until_the_ended_guests_are_released()
+    {
+        _held = _held! with { CannotRelease = true, ReleasesEnded = true };
+        _guests.End.SetResult();
+        var leaves = Run(accepted: true);
+        await LaterAsync(10);
+        Assert.False(leaves.IsCompleted);
+        Volatile.Write(ref _held, new OwnedVms(true, []));
+        await EndsAsync(leaves);
+    }
+
     /// <summary>
     /// All members are shut down together, as when a whole site runs on its last battery: the leave is recorded, and then nobody is left
     /// to record that a VM is stopped.

@@ -95,14 +95,14 @@ public sealed class FenceRequestTests
         // A new agent has not been deaf yet.
         c.And(new AgentStarted(W, RunOf(W), "")).Sees(A, Verdict.Silent, 200).Decides().ThenNothing("applejack was alive at the last fence request of rainbowdash");
         c.And(new AgentStarted(B, RunOf(B), "")).Sees(A, Verdict.Silent, 200).Decides().ThenRecords<FenceRequested>();
-        c.And(new AgentStarted(B, RunOf(B), "")).Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false).Decides().ThenNothing("it does not fence a host that it has never seen alive", alarm: false);
+        c.And(new AgentStarted(B, RunOf(B), "")).Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false).Decides().ThenNothing("it may be booting, and has 60 s", alarm: false);
     }
 
     [Fact]
     public void A_host_that_was_never_seen_alive_is_not_fenced_in_the_startup_grace()
     {
         var c = TheSite().Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false);
-        c.Decides().ThenNothing("it does not fence a host that it has never seen alive");
+        c.Decides().ThenNothing("it may be booting, and has 60 s");
         c.Later(2).Decides().ThenRecords<FenceRequested>();
     }
 

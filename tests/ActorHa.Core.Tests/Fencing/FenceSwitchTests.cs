@@ -170,7 +170,7 @@ public sealed class FenceSwitchTests
     public void A_mere_wait_is_no_alarm()
     {
         TheSite().And(new AgentStopAnnounced(A, Sec(30))).Sees(A, Verdict.Silent).Later(29).Decides().ThenNothing("announced that its agent stops", alarm: false);
-        TheSite().Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false).Decides().ThenNothing("it does not fence a host that it has never seen alive", alarm: false);
+        TheSite().Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false).Decides().ThenNothing("it may be booting, and has 60 s", alarm: false);
     }
 
     [Fact]

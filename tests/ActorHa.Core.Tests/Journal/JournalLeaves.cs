@@ -17,6 +17,8 @@ public sealed class JournalLeaves
         new FencingArmed(A, "mac at slot", "seen"), new FencingDisarmed(A, "another's slot"),
         new HardwareReported(A, new("uuid", "serial", false)), new SmartPlugsDrilled(A, "mac at plug"), new SleepChanged(A, "not masked"),
         new DeviceVoteRecorded(A, DeviceVote.Lowered),
+        new HostKeptOff(A),
+        new VmWritesStopped(Mail, new(I(1), DateTimeOffset.UnixEpoch)),
         new WatchdogDrillBegan(A, I(1), B, RunOf(B), RunOf(A), "operator"),
         new WatchdogLeftUnfed(A, new("/dev/watchdog0", "iTCO_wdt", Sec(10), Sec(20), ["mac"])), new WatchdogDrillTimed(A, Sec(19.5)),
         new WatchdogDrillEnded(A, WatchdogDrillOutcome.Passed), new WatchdogDrillVoided(A),

@@ -20,6 +20,7 @@ public sealed class PeerViewTests
         Boot = 6,
         BootLearnedAt = new Instant(7),
         ReachedAt = new Instant(8),
+        OffSince = new Instant(9),
     };
 
     /// <summary>Any other field that a later version adds reaches the decision loop at once.</summary>

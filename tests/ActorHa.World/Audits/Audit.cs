@@ -232,7 +232,7 @@ public sealed partial class Audit(WorldModel world)
                 if (!s.Vm(t.Vm).Wanted) Breach("I2", $"{t.Vm} is started though an operator stopped it");
                 if (s.Maintenance is not null) Breach("I2", $"{t.Vm} is started under maintenance");
                 break;
-            case VmStopping t when s.Maintenance is not null:
+            case VmStopping t when s.Maintenance is not null && !s.Host(entry.Who).Leaving:
                 Breach("I2", $"{t.Vm} is stopped under maintenance");
                 break;
             case VmStrayFound t when world.Member(t.Host).Machine.Processes.Exists(p => IsPermittedGuest(s, p, t.Vm))

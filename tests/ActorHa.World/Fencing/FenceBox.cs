@@ -50,8 +50,8 @@ internal sealed class FenceBox(WorldModel world, SimMember member, SimMember tar
     {
         // Stamped before the question is sent: an answer is evidence about a time after this.
         var asked = member.Machine.Now;
-        world.Step(member, StepKind.Reading, target.Name.Value, () =>
-            world.FenceLevels[level].Read(member, target.Machine, reading => Answer(StepKind.Reading, toMessage(new(asked, reading)))));
+        world.Step(member, StepKind.Reading, target.Name.Value, () => world.FenceLevels[level]
+            .Read(member, target.Machine, reading => Answer(StepKind.Reading, toMessage(new(asked, reading, level)))));
     }
 
     private void PowerOff(SendPowerOff off)

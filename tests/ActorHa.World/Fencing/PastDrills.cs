@@ -15,6 +15,6 @@ internal static class PastDrills
                where HardwareRules.SmartPlugLevel(s.Config, host) is not null
                select new SmartPlugsDrilled(host, Arming.Fingerprint(s, host)),
         ];
-        if (drills.Length > 0) world.Journal.Plant(world.Hosts[0], "the hosts have passed their drills", drills);
+        if (drills.Length > 0) world.Journal.Plant(world.Hosts[0], "the hosts have passed their drills", isSigned: true, drills);
     }
 }

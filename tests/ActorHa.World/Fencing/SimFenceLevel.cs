@@ -25,6 +25,9 @@ public sealed class SimFenceLevel(WorldModel world)
     /// <summary>What kind they are.</summary>
     public DeviceKind Kind { get; internal set; }
 
+    /// <summary>The hosts for which a power-off command was sent that it has not heard.</summary>
+    public HashSet<MemberName> Unheard { get; } = [];
+
     /// <summary>Does not answer.</summary>
     public bool Silent { get; set; }
 
@@ -153,6 +156,7 @@ public sealed class SimFenceLevel(WorldModel world)
         if (stamp is null) { Later(by, TimeSpan.Zero, () => told(new(true, true, "not sent: the chassis has not been heard yet"))); return; }
         // A frozen executor's stamp is old when it wakes; the driver does not send it.
         if (by.Machine.Now - stamp.TakenAt > Window) { Later(by, TimeSpan.Zero, () => told(new(true, true, "not sent: the stamp is older than 150 s"))); return; }
+        if (!Hears(by, target)) Unheard.Add(target.Name);
         if (!Hears(by, target)) { Later(by, Patience, () => told(new(false, false, "no answer"))); return; }
         bool Takes() => stamp.Boots == _boots && (EngineTime - stamp.Time).Duration() <= Window;
         void Effect()

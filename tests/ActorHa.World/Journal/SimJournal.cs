@@ -88,11 +88,14 @@ public sealed class SimJournal(WorldModel world)
     public void LoseLeader() => _electedAt = world.Time.Now + Election + world.UpTo(Election);
 
     /// <summary>An entry as a wrong member would write it, past every rule: for those who check the checks.</summary>
-    public void Plant(SimMember by, string because, params Event[] events)
+    public void Plant(SimMember by, string because, params Event[] events) => Plant(by, because, isSigned: false, events);
+
+    /// <summary>The same, with the member's signature if that is asked for.</summary>
+    public void Plant(SimMember by, string because, bool isSigned, Event[] events)
     {
         var head = Head ?? JournalHead.Empty;
         var entry = new JournalEntry(head.Lineage, head.Index + 1, $"planted/{head.Index}", by.Name, world.Wall, "planted", because, [], head.Hash, JournalCodec.Hash(State.Evolve(events, head.Index + 1)), [.. events]);
-        var bytes = JournalCodec.Encode(entry);
+        var bytes = isSigned ? Signatures.Sign(State, entry, by.Secrets).Bytes : JournalCodec.Encode(entry);
         Commit(new Pending(by, by.Life, head, new JournalHead(head.Lineage, head.Index + 1, JournalCodec.Hash(bytes)), bytes));
     }
 

@@ -150,6 +150,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     public void Look()
     {
         var asked = member.Machine.Now;
+        world.Corosync.Report(member);
         if (member.Machine.StorageStalls || member.Hypervisor.ScansTimeOut)
         {
             var life = member.Life;

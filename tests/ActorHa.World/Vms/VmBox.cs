@@ -159,7 +159,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
 
     private string? Blocked(StartVm start)
     {
-        if (world.Corosync.LacksVotes(member)) return "its hypervisor has no quorum";
+        if (!world.Corosync.TakeQuorum(member)) return "its hypervisor has no quorum";
         if (SimReplication.IsElsewhere(world, vm, member)) return "its configuration is on another host";
         // Multi-mount protection makes a mount wait, where a lock makes QEMU fail.
         if (start.Driver == "proxmox-lxc") return null;

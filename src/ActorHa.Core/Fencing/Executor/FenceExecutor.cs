@@ -19,6 +19,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     private readonly DeviceSpeed _speed = new();
     private readonly PowerCommandLog _commands = new();
     private readonly RepeatSchedule _repeats = new();
+    private readonly RunningBeforeCut _running = new();
 
     /// <summary>The effects of the message that is being handled.</summary>
     private List<FenceEffect> _effects = [];
@@ -136,6 +137,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         _orderedAt = now;
         _isDone = false;
         _repeats.Restart(now);
+        _running.BeginAttempt(order.Request);
 
         // The commands of the previous level still count, but its readings were about other plugs.
         var isNextLevel = order.Switch == _commands.Entry;
@@ -150,12 +152,30 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             _repeats.MakeDueAfterOneRound();
             ReadLater(Timers.Settle, now);
         }
+        else if (MustReadFirst(now))
+        {
+            _repeats.MakeDueAfterOneRound();
+            Read(now);
+        }
         else SendCommand(now);
     }
+
+    /// <summary>
+    /// A silent host's power has been read already, so its failover does not wait for this. A witness has not read it, and nobody reads a
+    /// host that is heard.
+    /// </summary>
+    private bool MustReadFirst(Instant now) =>
+        IsPoweringOff
+        && _commands.Count == 0
+        && _target.LevelsThatShowHost.Contains(Level)
+        && !_running.WasReadAfter(_peer.HeardAt > Recently(now) ? _peer.HeardAt.Value : Recently(now));
+
+    private Instant Recently(Instant now) => now - Timers.SuspectAfter - (_speed.Call(Timers) * 2);
 
     private void SendCommand(Instant now)
     {
         _commands.Begin(now);
+        if (IsPoweringOff) _running.NoteCommand(Recently(now));
         if (_commands.Count == 1) ReportProgress(TimeSpan.Zero, now);
         _effects.Add(Order.SwitchOn ? new SendPowerOn(Level) : new SendPowerOff(Level, Order.Switch));
     }
@@ -222,6 +242,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     {
         _isReading = false;
         _lastAnswer = $"{read.Reading.Power} ({read.Reading.Detail})";
+        if (_target.LevelsThatShowHost.Contains(read.Level)) _running.NoteReading(read);
         if (!IsWorking)
         {
             // The failure detector requested this reading during a silence. It can be the first of the two.
@@ -241,7 +262,8 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         if (!ShowsOff(read) || _commands.Count == 0)
         {
             Remember(read, now);
-            TryAgain(now);
+            if (GivesWayToNextLevel(read)) FailLevel($"its device does not answer, last reading {_lastAnswer}");
+            else TryAgain(now);
             return;
         }
 
@@ -256,6 +278,15 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         Remember(read, now);
         Read(now);
     }
+
+    /// <summary>
+    /// A BMC is silent after a pulled cord. Its level ends at once the first time, or the members would take the fence over from each
+    /// other, and each would begin the level's timeout again.
+    /// </summary>
+    private bool GivesWayToNextLevel(PowerRead read) =>
+        Order.Level < _target.Levels - 1
+        && _commands.IsLastUnanswered
+        && read.Reading.Power == Power.Unknown;
 
     /// <summary>An "off" counts only if it was requested after the host's newest join, and after its last sign of life.</summary>
     private bool ShowsOff(PowerRead read) =>
@@ -333,7 +364,8 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     /// <summary>
     /// After a stall or a loss of all heartbeats, a sign of life may be about to arrive. Meanwhile the fencer only reads.
     /// </summary>
-    private bool AwaitsHeartbeats(Instant now) => Order is { StandDown: true, SwitchOn: false } && now - _lateAt < Timers.SuspectAfter;
+    private bool AwaitsHeartbeats(Instant now) =>
+        Order is { StandDown: true, SwitchOn: false } && now - _lateAt < Timers.ListenFor(_peer.Verdict);
 
     /// <summary>
     /// Whether to hold back the first command because another process of the host responds, and the policy does not fence for its lost
@@ -371,7 +403,10 @@ public sealed class FenceExecutor(Timers timers, Instant started)
                 $"off: {first.Reading.Detail} [{first.Reading.Source}]",
                 $"off again after {(now - first.Ended).TotalMilliseconds:0} ms: {second.Detail} [{second.Source}]",
             ],
-            _commands.TookEffectAfter);
+            _commands.TookEffectAfter)
+        {
+            WasRunning = _running.WasRunning,
+        };
         Finish(ReportOf(FencerOutcome.Proven, _lastAnswer) with { Proof = proof, StrikesFor = _commands.MayCutPowerFor });
     }
 

@@ -16,16 +16,22 @@ public sealed record FenceOrdered(FenceOrder? Order) : FenceMessage;
 /// </param>
 public sealed record FenceTarget(Incarnation Incarnation, int Levels, Timers Timers, bool AgentLost) : FenceMessage
 {
+    /// <summary>The levels that can show the host running. None unless the policy asks for that.</summary>
+    public IReadOnlyList<int> LevelsThatShowHost { get; init; } = [];
+
     /// <summary>The message for a host's fencer after the state has changed.</summary>
     public static FenceTarget Of(ClusterState s, MemberName host)
     {
-        var levels = s.Config.Hosts.GetValueOrDefault(host)?.Fencing.Length ?? 0;
-        return new(s.Host(host).Joined, levels, s.Config.Timers, s.Config.Policies.FenceWhenAgentLost);
+        var levels = s.Config.Hosts.GetValueOrDefault(host)?.Fencing ?? [];
+        var target = new FenceTarget(s.Host(host).Joined, levels.Length, s.Config.Timers, s.Config.Policies.FenceWhenAgentLost);
+        if (s.Config.Policies.PowerOnAfterFence != PowerOnPolicy.Restore) return target;
+        var showing = Enumerable.Range(0, levels.Length).Where(level => PowerRestore.ShowsHostRunning(s.Config, levels[level]));
+        return target with { LevelsThatShowHost = [.. showing] };
     }
 }
 
 /// <summary>A reading of all plugs of the level: off only when all are off.</summary>
-public sealed record PowerRead(Instant Asked, PowerReading Reading) : FenceMessage;
+public sealed record PowerRead(Instant Asked, PowerReading Reading, int Level = 0) : FenceMessage;
 
 /// <summary>The outcome of a power command.</summary>
 /// <param name="Answered">It cannot take effect later: it was acknowledged, refused, or never sent.</param>

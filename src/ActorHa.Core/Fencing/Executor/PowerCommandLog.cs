@@ -19,6 +19,8 @@ internal sealed class PowerCommandLog
 
     public bool AreAllAnswered { get; private set; } = true;
 
+    public bool IsLastUnanswered { get; private set; }
+
     public bool IsInFlight { get; private set; }
 
     public Instant LastBegan { get; private set; }
@@ -38,6 +40,7 @@ internal sealed class PowerCommandLog
         Entry = entry;
         Count = 0;
         AreAllAnswered = true;
+        IsLastUnanswered = false;
         TookEffectAfter = null;
         _firstEnded = null;
         _awaitsEffect = false;
@@ -54,6 +57,7 @@ internal sealed class PowerCommandLog
     {
         IsInFlight = false;
         LastEnded = now;
+        IsLastUnanswered = !outcome.Answered;
         if (!outcome.Answered) AreAllAnswered = false;
         _firstEnded ??= now;
         _awaitsEffect = outcome is { Answered: true, Refused: false };

@@ -110,8 +110,10 @@ internal static class WatchdogRules
                     + $"{promise.Timeout.TotalSeconds:0} s, fed for {promise.FeedFor.TotalSeconds:0.#} s after a write",
                 $"{v.Self} has known both for more than {wait.TotalSeconds:0.00} s",
             ];
-            Event fenced =
-                new HostFenced(r.Number, host, r.Incarnation, new Proof(r.Half is null ? Method : $"{r.Half.Method} and {Method}", says));
+            var proof = r.Half is { } half
+                ? new Proof($"{half.Method} and {Method}", says) { WasRunning = half.WasRunning }
+                : new Proof(Method, says);
+            Event fenced = new HostFenced(r.Number, host, r.Incarnation, proof);
             var takes = Takeover.Takes(s.Evolve([fenced], s.Index + 1), v);
             return new Decision(
                 "watchdog-expired",
