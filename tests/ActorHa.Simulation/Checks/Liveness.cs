@@ -170,7 +170,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
         foreach (var m in world.Members.Where(m => m.Machine.Runs)) SimStorage.AbortCopies(m);
         // Whose disk was missing starts by itself once that is there.
         bool StartsByItself(VmName vm) =>
-            s.Vm(vm) is { Wanted: true, GaveUpOn.IsEmpty: false } && _core.Machine.WaitForDisk.Contains(vm);
+            s.Vm(vm) is { Wanted: true, GaveUpOn.IsEmpty: false } && _core.Machine.WaitForDisk.Contains(vm)
+            && s.Vm(vm).Waiting?.Contains("policy freeze", StringComparison.Ordinal) != true;
         foreach (var vm in s.Config.Vms.Keys.Where(vm => !StartsByItself(vm)))
             if (s.Vm(vm) is var v && (!v.Wanted || v.Waiting is { } why && (!why.StartsWith("waits for memory", StringComparison.Ordinal) || why.Contains("actorha vm start", StringComparison.Ordinal))) && !s.IsOwned(vm)) Admin.Command(new WantVm(vm, true, Caretaker));
             else if (!v.Wanted) Admin.Command(new WantVm(vm, true, Caretaker));
@@ -188,6 +189,11 @@ public sealed class Liveness(WorldModel world, Plan plan)
         {
             if (Says($"{host.Name}, which was shut down") || Says($"ends it (actorha power off {host.Name})"))
                 _core.Command(new PowerHost(host.Name, false, true, Caretaker));
+            if (Says($"unplug it and run actorha fence confirm {host.Name}") && Arming.WhyNot(s, host.Name).Length > 0)
+            {
+                host.Machine.PowerOff(fence: false);
+                _core.Command(new ConfirmFence(host.Name, host.Name.Value, Caretaker));
+            }
             if (Says("or switch the host off") || Says($"(or actorha power off {host.Name})")) host.Machine.PowerOff(fence: false);
         }
         // It was removed from the configuration while people ran it, and is theirs to shut down.

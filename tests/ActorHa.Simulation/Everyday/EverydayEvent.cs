@@ -40,10 +40,10 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
                 yield return new($"an agent is down for {(seconds < 10 ? "up to 5 s" : "2 min")}",
                     $"the agent of {NameOf(member)} crashes and is back after {seconds} s",
                     controls => CrashAgent(controls, member, seconds));
-            foreach (var seconds in Lengths(45, 3, 180))
-                yield return new($"the switch restarts for {(seconds < 60 ? "up to 50 s" : "3 min")}",
-                    $"the switch restarts for {seconds} s, and the port of {NameOf(member)} takes 5 s more",
-                    controls => Array.ForEach(Members, port => controls.DropLink(port, port == member ? seconds + 5 : seconds)));
+            foreach (var seconds in Lengths(25, 5, 180))
+                yield return new($"the switch restarts for {(seconds < 60 ? "up to 55 s" : "3.5 min")}",
+                    $"the switch restarts for {seconds} s, and the port of {NameOf(member)} takes 30 s more",
+                    controls => Array.ForEach(Members, port => controls.DropLink(port, port == member ? seconds + 30 : seconds)));
             foreach (var seconds in Lengths(30, 300))
                 yield return member == Witness
                     ? new("the witness restarts", $"the witness restarts for {seconds} s", controls => Reboot(controls, member, seconds))

@@ -151,7 +151,11 @@ internal sealed class EverydayRun
         return _world.Storage.Replicas.Find(replica => replica.Name == guest.Name.Value)?.TakesWritesOn(host) != false;
     }
 
-    private bool Calls(SimMember member, EverydayGuest guest) => false;
+    private bool Calls(SimMember member, EverydayGuest guest)
+    {
+        if (!IsUp(member) || !_controls.HasLink(member) || member.Mind is not { } agent) return false;
+        return DownGuests.NeedingAPerson(agent.State, agent.View, agent.Refusals).Any(down => down.Vm == guest.Name);
+    }
 
     private Outcome Finish()
     {
@@ -165,9 +169,11 @@ internal sealed class EverydayRun
         {
             outcome.IsOff = !host.Machine.Powered;
             outcome.Cuts = _world.Hits.Count(hit => hit.Host == host.Name);
+            outcome.HasUnansweredCommand = _world.FenceLevels.Exists(level => level.Unheard.Contains(host.Name));
             outcome.Resets = host.Watchdog.Resets;
             outcome.Boot = (host.Machine.BootTime ?? _world.BootTime).TotalSeconds;
         }
+        _outcome.IsQDeviceDead = _world.Corosync.IsQDeviceDead;
         return _outcome;
     }
 

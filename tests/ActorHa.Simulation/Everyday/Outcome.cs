@@ -14,6 +14,9 @@ public sealed class Outcome
     /// <summary>How long the site was watched.</summary>
     public double Seconds { get; set; }
 
+    /// <summary>Whether the QDevice is stopped in the end.</summary>
+    public bool IsQDeviceDead { get; set; }
+
     /// <summary>The guarantee that was broken; null = none.</summary>
     public string? Breach { get; set; }
 }
@@ -51,6 +54,9 @@ public sealed record HostOutcome(string Name)
 
     /// <summary>How often a fence device has cut its power.</summary>
     public int Cuts { get; set; }
+
+    /// <summary>Whether a power-off command for it was sent to a device that did not hear it.</summary>
+    public bool HasUnansweredCommand { get; set; }
 
     /// <summary>How often its watchdog has reset it.</summary>
     public int Resets { get; set; }

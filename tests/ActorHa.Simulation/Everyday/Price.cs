@@ -11,6 +11,9 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
     /// <summary>Seconds of silence that the manual says a new site survives.</summary>
     private const double Patience = 10;
 
+    private const double StartupGrace = 60;
+    private const double CommandLifetime = 180;
+
     /// <summary>All of them.</summary>
     public static readonly ImmutableArray<Price> All =
     [
@@ -22,7 +25,26 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
         new(
             "majority",
             "Nothing starts without a majority. A host that is up alone waits for a second member.",
-            (c, harm) => IsDelay(harm, c.Plain.Hosts[harm.Host].WithoutMajority)),
+            (c, harm) => IsDelay(harm, c.Plain.Hosts[harm.Host].WithoutMajority) && c.Protected.Hosts[harm.Host].Resets == 0),
+        new(
+            "stays off",
+            "A fenced host stays off where powering it on could do harm: if it had no power before its fence, because somebody may be "
+            + "working on it, and while the QDevice does not vote. Guests that cannot fail over wait for `actorha power on`.",
+            IsLeftOff),
+        new(
+            "reset",
+            "An armed watchdog resets a host that has no majority, or no agent, for its stated time.",
+            (c, harm) => c.Protected.Hosts.Any(host => host.Resets > 0) && harm.Kind is HarmKind.Restart or HarmKind.DownLonger),
+        new(
+            "boot wait",
+            "After a power failure, the first host listens 60 s (`startup-grace`) for the other, which may have "
+            + "[gone on alone](safety.md#the-last-host). Without that wait, guests could run twice.",
+            IsOfTheBootWait),
+        new(
+            "late command",
+            "A host whose fence device has not answered a power-off gets no guests for 3 min (`set-lifetime`), because that command could "
+            + "still cut its power. This delays the guests that cannot fail over.",
+            IsOfALateCommand),
     ];
 
     /// <summary>The first that explains a worse result; null = none.</summary>
@@ -35,6 +57,28 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
         EverydaySite.Guests.Zip(c.Protected.Guests).Any(guest => guest.First.Home == host && guest.Second.HasMoved);
 
     private static bool WasRightlyFenced(Comparison c, int host) => c.Plain.Hosts[host].Silent > Patience && HasFailedOver(c, host);
+
+    private static bool IsLeftOff(Comparison c, Harm harm)
+    {
+        var host = c.Protected.Hosts[harm.Host];
+        var couldDoHarm = host.Cuts == 0 || c.Protected.IsQDeviceDead;
+        if (!host.IsOff || !couldDoHarm || !WasRightlyFenced(c, harm.Host)) return false;
+        return harm is { Kind: HarmKind.HostOff } or { Kind: HarmKind.NeedsPerson, Guest.FailsOver: false };
+    }
+
+    private static bool IsOfTheBootWait(Comparison c, Harm harm)
+    {
+        const double Start = 10;
+        var haveAllLostPower = c.Plain.Guests.All(guest => guest.UncleanRestarts > 0);
+        var explained = c.Plain.Hosts[harm.Host].WithoutMajority + StartupGrace + Start;
+        return haveAllLostPower && harm.Kind == HarmKind.DownLonger && harm.Seconds <= explained;
+    }
+
+    private static bool IsOfALateCommand(Comparison c, Harm harm) =>
+        harm.Guest is { FailsOver: false }
+        && c.Protected.Hosts[harm.Host].HasUnansweredCommand
+        && WasRightlyFenced(c, harm.Host)
+        && IsDelay(harm, CommandLifetime);
 
     private static bool IsOfAFence(Comparison c, Harm harm)
     {

@@ -29,6 +29,7 @@ public static class Catalogue
         .. TrustFaults.All,
         .. LinkFaults.All,
         .. CheckpointFaults.All,
+        .. NewSiteFaults.All,
         LastHostAftermath.Kind,
         .. Themes.Kinds,
         .. Sessions.Kinds,
@@ -39,7 +40,7 @@ public static class Catalogue
     /// </summary>
     public static readonly ImmutableArray<FaultKind> OfSteps =
         [.. All.Where(k => k.Class is not ("watchdog" or "health" or "storage" or "replication" or "checkpoint" or "last-host"))
-            .Except(ObserveFaults.All)
+            .Except(ObserveFaults.All).Except(NewSiteFaults.All)
             .Except(LinkFaults.All).Except(SiteFaults.All).Except(ClusterStopFaults.All).Except(Themes.Kinds).Except(Sessions.Kinds)];
 
     private static readonly ImmutableDictionary<string, FaultKind> ByName = All.ToImmutableDictionary(k => k.Name);

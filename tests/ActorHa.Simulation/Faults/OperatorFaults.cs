@@ -82,6 +82,7 @@ internal static class OperatorFaults
         if (w.Storage.Zfs.Guests.Count is > 0 and var guests)
             other = other with { Operations = "proxmox", Storage = guests > 1 ? StorageKind.ZfsOfTwo : StorageKind.Zfs };
         if (w.IsContainer(new("vm0"))) other = other with { Operations = "proxmox", HasContainers = true };
+        other = other with { Device = w.Chassis.Kind, HasPdu = w.FenceLevels.Count > 1 };
         m.Command(new ApplyConfig("text", $"other{f.Salt}", (other with { Size = w.SiteSize }).Config(), null, Name));
         return null;
     }

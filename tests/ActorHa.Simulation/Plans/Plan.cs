@@ -47,7 +47,8 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
         plan = ContainerFaults.Add(ReplicationFaults.Add(plan, Dice(seed, 6)), Dice(seed, 7));
         plan = TrustFaults.Add(plan, Dice(seed, 8));
         plan = IsolationFaults.Add(plan with { Aftermath = AftermathRun.Draw(plan, Dice(seed, 3)) }, Dice(seed, 9));
-        return LastHostAftermath.Add(CheckpointFaults.Add(plan, Dice(seed, 10)), Dice(seed, 11));
+        plan = LastHostAftermath.Add(CheckpointFaults.Add(plan, Dice(seed, 10)), Dice(seed, 11));
+        return NewSiteFaults.Add(plan, Dice(seed, 12));
     }
 
     /// <summary>The plan of a seed without a theme, an operator's commands in a mode, and an aftermath.</summary>

@@ -73,6 +73,17 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>How many members have a second link: none, the hosts, or the witness too.</summary>
     public int OnSecondLink { get; init; }
 
+    /// <summary>It has the settings that <c>actorha init</c> writes, and with Proxmox VE a QDevice.</summary>
+    public bool IsNewSite { get; init; }
+
+    /// <summary>Its first fence level.</summary>
+    public DeviceKind Device { get; init; }
+
+    /// <summary>Whether it has a PDU as second level.</summary>
+    public bool HasPdu { get; init; }
+
+    private DeviceKind[] Devices => HasPdu ? [Device, DeviceKind.Pdu] : [Device];
+
     /// <summary>Its durations; null = those that ship.</summary>
     public Timers? Timers { get; init; }
 
@@ -101,6 +112,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>The configuration.</summary>
     public ClusterConfig Config() => Site.Config(b =>
     {
+        (b.IsNewSite, b.Devices) = (IsNewSite, Devices);
         b.Vms.Clear();
         for (var i = 0; i < Vms; i++)
             b.Vms[new($"vm{i}")] = Site.Builder.Vm(100 - (i * 5), 64, HostsOf(i)) with
@@ -142,6 +154,8 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
             foreach (var m in world.Members.Where(m => m.IsHost)) world.CanSleep.Add(m.Name);
         foreach (var spare in world.Hosts.TakeLast(Spares)) spare.IsInstalled = false;
         world.Chassis.Swapped = Protected == Protected.Swapped;
+        world.UseDevices(Devices);
+        world.Corosync.IsUsed = world.Corosync.HasQDevice = IsNewSite && People is null && Operations == "proxmox";
         world.CheckpointEvery = CheckpointEvery;
         world.Operations = Operations is not null;
         (world.HostsSign, world.Rotates) = (HostsSign, Rotates);
