@@ -1,3 +1,5 @@
+using static ActorHa.Core.Tests.Cast;
+
 namespace ActorHa.Core.Tests;
 
 /// <summary>What shows that a replicated guest has not run.</summary>
