@@ -12,10 +12,30 @@ public static class NewSiteSettings
     /// <summary>A host that ActorHa has powered off comes back without a person.</summary>
     public const PowerOnPolicy PowerOnAfterFence = PowerOnPolicy.Restore;
 
+    /// <summary>With one link, a host survives 60 s without a majority, and the time that it takes to write again.</summary>
+    public static readonly TimeSpan FeedForWithOneLink = TimeSpan.FromSeconds(65);
+
+    /// <summary>
+    /// A host's watchdog with the times that fit the site's network. A further link to a majority carries the host through a restart of
+    /// the switch, so it keeps the short default.
+    /// </summary>
+    public static WatchdogConfig Fit(ClusterConfig config, MemberName host, WatchdogConfig watchdog)
+    {
+        var members = config.Hosts.Count + config.Witnesses.Count;
+        var hasSecondLink = config.Links.Values.Any(link => link.Addresses.ContainsKey(host) && link.Addresses.Count * 2 > members);
+        if (hasSecondLink) return watchdog;
+        var slowest = WatchdogTiming.Wait(FeedForWithOneLink, watchdog.Timeout * 2);
+        return watchdog with { FeedFor = FeedForWithOneLink, TakeoverWithin = TimeSpan.FromSeconds(Math.Ceiling(slowest.TotalSeconds)) };
+    }
+
     /// <summary>A configuration with these settings.</summary>
     public static ClusterConfig ApplyTo(ClusterConfig config) => config with
     {
         Timers = config.Timers with { SuspectAfter = SuspectAfter },
         Policies = config.Policies with { PowerOnAfterFence = PowerOnAfterFence },
+        Hosts = config.Hosts.SetItems(
+            from host in config.Hosts
+            where host.Value.Watchdog is not null
+            select KeyValuePair.Create(host.Key, host.Value with { Watchdog = Fit(config, host.Key, host.Value.Watchdog!) })),
     };
 }

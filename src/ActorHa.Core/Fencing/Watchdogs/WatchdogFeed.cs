@@ -23,7 +23,7 @@ public enum WatchdogMode
 /// <param name="Mode">What to do.</param>
 /// <param name="Config">The device; null where none is configured any more.</param>
 /// <param name="Timeout">
-/// The timeout to set. In mode <see cref="WatchdogMode.Feed"/> it is the armed one, which may be twice the device's.
+/// The longest time from a feeding to the reset. A chip that must run out twice is set to half of it.
 /// </param>
 /// <param name="Until">When the permission to feed ends, in mode <see cref="WatchdogMode.Feed"/>.</param>
 /// <param name="Because">The reason, for the operator.</param>
@@ -73,6 +73,9 @@ public sealed record WatchdogReport(WatchdogCondition Condition, TimeSpan Timeou
 
     /// <summary>Its driver's name for it.</summary>
     public string Identity { get; init; } = "";
+
+    /// <summary>The device stays open when this process ends, however that happens. See <see cref="WatchdogTiming.Wait"/>.</summary>
+    public bool StaysOpen { get; init; }
 
     /// <summary>The kernel switches it off at a reboot.</summary>
     public bool StopsAtReboot { get; init; }

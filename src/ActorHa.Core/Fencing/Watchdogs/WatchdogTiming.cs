@@ -12,6 +12,13 @@ public sealed record WatchdogConfig(string Device, TimeSpan Timeout, bool ForceS
     /// <summary>The longest acceptable wait before a failover. The timer may take longer to reset the host than its timeout.</summary>
     [Since("0.2.0")]
     public TimeSpan TakeoverWithin { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>How long after its last committed write the host still feeds; null = <see cref="Timers.QuorumTimeout"/>.</summary>
+    [Since("0.6.0")]
+    public TimeSpan? FeedFor { get; init; }
+
+    /// <summary>That time under these timers.</summary>
+    public TimeSpan FeedTime(Timers timers) => FeedFor ?? timers.QuorumTimeout;
 }
 
 /// <summary>The durations of fencing by watchdog.</summary>
@@ -40,7 +47,9 @@ public static class WatchdogTiming
     /// almost one <paramref name="timeout"/> before it feeds. Up to one timeout later, the kernel feeds once more if the process dies
     /// (watchdog_release in drivers/watchdog/watchdog_dev.c). The timer then runs for one timeout.
     /// </summary>
-    /// <param name="feedFor">How long after the start of a committed write the host feeds (its <c>quorum-timeout</c>).</param>
+    /// <param name="feedFor">How long after the start of a committed write the host feeds.</param>
     /// <param name="timeout">Its timer's timeout, as read back.</param>
-    public static TimeSpan Wait(TimeSpan feedFor, TimeSpan timeout) => (feedFor + (3 * timeout)) * (1 + Drift);
+    /// <param name="staysOpen">The device is not closed when the agent dies, so the kernel does not feed it.</param>
+    public static TimeSpan Wait(TimeSpan feedFor, TimeSpan timeout, bool staysOpen = false) =>
+        (feedFor + ((staysOpen ? 2 : 3) * timeout)) * (1 + Drift);
 }
