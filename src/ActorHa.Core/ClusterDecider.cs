@@ -42,7 +42,7 @@ public static class ClusterDecider
         (WatchdogDrillRules.Step, Modes.Protected),
         (WatchdogDrillRules.Void, Modes.Protected),
         (ArmingRules.Arm, Modes.All),
-        (WatchdogRules.Arm, Modes.Protected),
+        (WatchdogArming.Arm, Modes.Protected),
         (ObserveRules.Disarm, Modes.Observing),
         (ObserveRules.GiveBack, Modes.Observing),
         (DiskRules.Follow, Modes.Observing),
@@ -120,6 +120,18 @@ public static class ClusterDecider
         return s.IsStopped ? Modes.Stopped : Modes.Normal;
     }
 
+    /// <summary>What a lost quorum does to the running VMs.</summary>
+    private static string FateOfRunningVms(ClusterState s, View v)
+    {
+        foreach (var (host, h) in s.Derived.Configured.OrderBy(other => other.Host != v.Self))
+        {
+            if (h is not { Watchdog: { } armed, IsLiving: true }) continue;
+            return $"and the watchdog of {host} resets it with its VMs after {Spans.Of(armed.FeedFor + armed.Timeout)} without a majority";
+        }
+        var suspended = string.Join(", ", DataWarnings.Suspended(v));
+        return suspended.Length == 0 ? "running VMs keep running" : $"and DRBD has suspended the writes of {suspended}";
+    }
+
     /// <summary>Advice for a member that is not quorate.</summary>
     private static string WayBack(ClusterState s, View v)
     {
@@ -143,9 +155,7 @@ public static class ClusterDecider
                 [new(v.Self.Value, "no configuration has been applied yet: run actorha config apply FILE", AlarmKind.NoConfiguration)]);
         if (!v.Quorate)
         {
-            var suspended = string.Join(", ", DataWarnings.Suspended(v));
-            var running = suspended.Length == 0 ? "running VMs keep running" : $"and DRBD has suspended the writes of {suspended}";
-            var because = $"not quorate: no fencing and no VM starts, {running}; {WayBack(s, v)}";
+            var because = $"not quorate: no fencing and no VM starts, {FateOfRunningVms(s, v)}; {WayBack(s, v)}";
             return new(null, [new(v.Self.Value, because, v.Full ? AlarmKind.EtcdFull : AlarmKind.NotQuorate)]);
         }
         if (Membership.WhyNoMember(s, v) is { } stranger) return new(null, [stranger]);

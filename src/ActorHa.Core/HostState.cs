@@ -91,6 +91,13 @@ public sealed record HostState
     /// <summary>Its armed watchdog in its newest boot; null = its watchdog proves nothing.</summary>
     public ArmedWatchdog? Watchdog { get; init; }
 
+    /// <summary>See <see cref="WatchdogSuspended"/>. Read it with <see cref="WhyWatchdogIsSuspended"/>.</summary>
+    [Since("0.6.0")]
+    public SuspendedWatchdog? Suspended { get; init; }
+
+    /// <summary>Why its newest boot may run VMs with an unarmed watchdog; null = it may not.</summary>
+    internal string? WhyWatchdogIsSuspended => Suspended?.Incarnation == Joined ? Suspended.Reason : null;
+
     /// <summary>A power-on order that has not been executed yet.</summary>
     public PowerOnOrder? PowerOn { get; init; }
 

@@ -159,7 +159,7 @@ public static class Invariants
     private static bool IsOwnedByAnother(ClusterState s, VmName vm, MemberName host) => s.IsOwned(vm) && !s.Owns(host, vm);
 
     private static bool HasUnarmedWatchdog(ClusterState s, MemberName host) =>
-        s.Config.Hosts.GetValueOrDefault(host)?.Watchdog is not null && s.Host(host).Watchdog is null;
+        s.Config.Hosts.GetValueOrDefault(host)?.Watchdog is not null && s.Host(host) is { Watchdog: null, WhyWatchdogIsSuspended: null };
 }
 
 /// <summary>An invariant is broken, which is a bug. The agent exits, and the other members carry on.</summary>

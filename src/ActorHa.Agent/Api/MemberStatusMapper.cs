@@ -99,9 +99,7 @@ internal sealed class MemberStatusMapper(
     private string Watchdog(MemberName host, HostState h)
     {
         if (s.Config.Hosts[host].Watchdog is null) return "";
-        if (WatchdogProtection.HasFailed(h)) return "; its watchdog has failed its drill";
-        if (h.Watchdog is { } promise) return $"; watchdog armed, {promise.Timeout.TotalSeconds:0} s";
-        var isNeeded = s.Vms.Keys.Any(vm => s.Owns(host, vm));
-        return isNeeded ? "; its watchdog is not armed, and cannot fence it" : "; watchdog not armed: no VM is there";
+        if (WatchdogProtection.WhyNot(s, host) is { } why) return $"; {why}";
+        return h.Watchdog is { } armed ? $"; watchdog armed, {armed.Timeout.TotalSeconds:0} s" : "; watchdog not armed: no VM is there";
     }
 }

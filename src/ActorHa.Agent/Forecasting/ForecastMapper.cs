@@ -67,7 +67,7 @@ public static class ForecastMapper
         if (forecast.WatchdogWait is not null || !Bmcs.AreAllOf(s.Config, config)) return null;
         if (s.Config.Accepts(Bmcs.Risk, forecast.Host.Value)) return null;
         var isArmed = h.Watchdog is not null || (s.IsObserving && config.Watchdog is not null);
-        var then = isArmed && !WatchdogProtection.HasFailed(h)
+        var then = isArmed && WatchdogProtection.WhyNoProof(s, forecast.Host) is null
             ? $"{WatchdogProtection.ExpectedWait(s, forecast.Host).TotalSeconds:0} s for its watchdog"
             : $"for actorha fence confirm {forecast.Host}";
         return $"after a pulled cord its BMC is silent too, and its VMs wait {then}";

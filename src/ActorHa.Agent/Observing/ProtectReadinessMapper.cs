@@ -48,10 +48,10 @@ public static class ProtectReadinessMapper
     private static string? WhyUnfenced(ClusterState s, View v, MemberName host)
     {
         if (WatchdogProtection.IsAllOf(s.Config.Hosts[host]))
-            return WatchdogProtection.WhyNotProven(s, host) is { } unproven ? $"{host} could not be fenced reliably: {unproven}" : null;
+            return WatchdogProtection.WhyNoProof(s, host) is { } unproven ? $"{host} could not be fenced reliably: {unproven}" : null;
         var why = v.Protections.GetValueOrDefault(host) is { Ready: false } check ? check.Detail : Arming.WhyNot(s, host);
         if (why.Length == 0) return null;
-        var then = s.Config.Hosts[host].Watchdog is null ? "an operator" : "its watchdog";
+        var then = WatchdogProtection.WhyNoProof(s, host) is null ? "its watchdog" : "an operator";
         return $"{host} could not be fenced, so its VMs would wait for {then}: {why} (see actorha protection)";
     }
 

@@ -41,6 +41,7 @@ internal static class HostEligibility
     public static string? WhyUnarmed(ClusterState s, View v)
     {
         if (s.Config.Hosts.GetValueOrDefault(v.Self)?.Watchdog is null) return null;
+        if (s.Host(v.Self).WhyWatchdogIsSuspended is not null) return null;
         if (s.Host(v.Self).Watchdog is null) return $"the watchdog of {v.Self} is not armed";
         return v.Watchdog.Condition == WatchdogCondition.Live ? null : $"the watchdog of {v.Self} is not fed: {v.Watchdog.Detail}";
     }

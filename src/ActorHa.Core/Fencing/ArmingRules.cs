@@ -10,14 +10,15 @@ internal static class ArmingRules
             var (host, h) = configured;
             if (WatchdogProtection.IsAllOf(s.Config.Hosts[host]))
             {
-                // A watchdog without a drill still ends a fence request, but nothing has shown that it resets the host.
-                if (WatchdogProtection.WhyNotProven(s, host) is { } unproven)
+                if (WatchdogProtection.WhyNoProof(s, host) is { } unproven)
                     no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} cannot be fenced reliably: {unproven}");
                 continue;
             }
 
-            if (s.Config.Hosts[host].Watchdog is not null && WatchdogProtection.HasFailed(h))
-                no.Alarm(AlarmKind.Watchdog, host.Value, $"{host} cannot be fenced by its watchdog: it has failed its drill");
+            // No drill is possible in observe mode, or before the host has joined.
+            var couldBeDrilled = s.Config.Hosts[host].Watchdog is not null && !s.IsObserving && h.Joined > Incarnation.None;
+            if (couldBeDrilled && WatchdogProtection.WhyNoProof(s, host) is { } noProof)
+                no.Alarm(AlarmKind.Watchdog, host.Value, $"{host} cannot be fenced by its watchdog: {noProof}");
 
             var check = CheckOfCurrentMapping(v, configured);
             if (check is not null && Change(s, v, configured, check) is { } change) return change;

@@ -200,7 +200,7 @@ internal static class FenceRules
         foreach (var (host, h) in Others(s, v))
         {
             if (!h.TakesFenceSlot) continue;
-            var watchdogWait = h.Watchdog is { } armed ? WatchdogTiming.Wait(armed.FeedFor, armed.Timeout) : TimeSpan.Zero;
+            var watchdogWait = h.Watchdog?.Wait() ?? TimeSpan.Zero;
             var limit = StallsAfter + watchdogWait;
             var stalled = new FenceStalled(h.Request!.Number, host);
             if (v.SinceLearned(h.Request.Index) > limit && s.AllRead(stalled))

@@ -44,7 +44,7 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
     }
 
     /// <summary>Whether the host may run a guest that could run elsewhere, or that keeps another one from starting.</summary>
-    private bool MayRunGuests => HostReports.IsAwaited(s, _state) || First(IsHeldThere) is not null;
+    public bool MayRunGuests => HostReports.IsAwaited(s, _state) || First(IsHeldThere) is not null;
 
     private VmName? First(Func<VmName, bool> condition)
     {

@@ -107,9 +107,11 @@ public static class Forecast
         if (Arming.WhyNot(s, host) is { Length: > 0 } unarmed) fault = unarmed;
         var needsBoth = WatchdogRules.NeedsTwo(s, host);
         var needsWatchdog = needsBoth || fault is not null;
-        if (needsWatchdog && WatchdogProtection.WhyNoProof(s, host) is { } noProof) return ($"{host} cannot be fenced: {noProof}", null);
+        var hasWatchdog = s.Config.Hosts[host].Watchdog is not null;
+        if (needsWatchdog && hasWatchdog && WatchdogProtection.WhyNoProof(s, host) is { } noProof)
+            return ($"{host} cannot be fenced: {noProof}", null);
         // In observe mode nothing is armed; protection would arm it.
-        var isArmed = s.Host(host).Watchdog is not null || (isObserving && s.Config.Hosts[host].Watchdog is not null);
+        var isArmed = s.Host(host).Watchdog is not null || (isObserving && hasWatchdog);
         TimeSpan? wait = isArmed ? WatchdogProtection.ExpectedWait(s, host) : null;
         if (!isArmed && WatchdogProtection.IsAllOf(s.Config.Hosts[host])) fault = "its watchdog is not armed";
         if (fault is not null && (needsBoth || wait is null)) return ($"{host} cannot be fenced: {fault}", null);

@@ -85,7 +85,7 @@ internal static class ObserveRules
 
     /// <summary>Disarms a watchdog that was armed while the cluster was protected. None is armed in observe mode.</summary>
     public static Decision? Disarm(ClusterState s, View v, Refusals no) =>
-        s.Host(v.Self).Watchdog is null ? null : WatchdogRules.Arm(s, v, no);
+        s.Host(v.Self).Watchdog is null ? null : WatchdogArming.Arm(s, v, no);
 
     /// <summary>After <c>actorha unprotect</c>, a host says when it has finished.</summary>
     public static Decision? GiveBack(ClusterState s, View v, Refusals no)

@@ -76,7 +76,7 @@ internal static class VmRules
                 AlarmKind.JournalPutBack,
                 awaited.Value,
                 $"the journal was restored from a backup: no VM starts until {awaited} has reported its VMs or is proven off");
-        if (HostEligibility.WhyUnarmed(s, v) is { } unarmed && WatchdogRules.Needed(s, v))
+        if (HostEligibility.WhyUnarmed(s, v) is { } unarmed && WatchdogArming.Needed(s, v))
             no.Say(v.Self.Value, $"{v.Self} takes and starts no VM yet: {unarmed}");
         if (!Takeover.MayTake(s, v)) return null;
         foreach (var placed in Placer.Place(s, Eligibility.UsableHosts(s, v)))

@@ -243,7 +243,7 @@ public sealed class WatchdogRuleTests
     public void The_watchdog_is_needed_for_vms_that_are_or_may_be_here_or_would_come()
     {
         Case Empty() => WithDogs().And(new VmReleased(Mail, E(1), false)).Sees(v => v with { Stopping = true });
-        static bool Needed(Case c) => WatchdogRules.Needed(c.State, c.View);
+        static bool Needed(Case c) => WatchdogArming.Needed(c.State, c.View);
         Assert.False(Needed(Empty()));
         Assert.True(Needed(Empty().And(new VmAssigned(Mail, B, I(1), E(9)))));
         Assert.True(Needed(Empty().And(new VmStrayFound(Mail, B, I(1), RunOf(B), 7))));

@@ -18,6 +18,7 @@ public sealed class JournalLeaves
         new HardwareReported(A, new("uuid", "serial", false)), new SmartPlugsDrilled(A, "mac at plug"), new SleepChanged(A, "not masked"),
         new DeviceVoteRecorded(A, DeviceVote.Lowered),
         new HostKeptOff(A),
+        new WatchdogSuspended(A, I(1), "no other host could take its VMs"),
         new VmWritesStopped(Mail, new(I(1), DateTimeOffset.UnixEpoch)),
         new WatchdogDrillBegan(A, I(1), B, RunOf(B), RunOf(A), "operator"),
         new WatchdogLeftUnfed(A, new("/dev/watchdog0", "iTCO_wdt", Sec(10), Sec(20), ["mac"])), new WatchdogDrillTimed(A, Sec(19.5)),

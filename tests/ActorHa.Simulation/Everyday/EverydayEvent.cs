@@ -15,6 +15,9 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     /// <summary>The host that fails, if any. Its guests must be back sooner than without ActorHa, or a person must be called.</summary>
     public int? FailedHost { get; init; }
 
+    /// <summary>False if a member is away already, so that no failover is possible.</summary>
+    public bool BeginsWithAllMembers { get; init; } = true;
+
     /// <summary>All events that can happen to this site.</summary>
     public static IEnumerable<EverydayEvent> On(EverydaySite site) =>
     [
@@ -129,7 +132,10 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
             {
                 controls.TakeAway(away, 200);
                 controls.After(60, () => brief.Play(controls));
-            });
+            })
+        {
+            BeginsWithAllMembers = false,
+        };
 
     private static void Stall(SiteControls controls, int member, int seconds)
     {

@@ -66,6 +66,7 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
     {
         world.UseDevices(Devices);
         world.Operations = world.Storage.HasDrivers = world.HostsSign = true;
+        foreach (var host in world.Hosts) host.Watchdog.StaysOpen = true;
         world.Corosync.IsUsed = world.Corosync.HasQDevice = IsProxmox;
         if (Storage == SiteStorage.Nfs) world.Storage.Lease = TimeSpan.FromSeconds(90);
         foreach (var guest in Guests.Where(guest => guest.FailsOver))

@@ -70,6 +70,6 @@ public sealed record HostOutcome(string Name)
     /// <summary>The time in which it was up, but reached no other member, or stood still.</summary>
     public double WithoutMajority { get; set; }
 
-    /// <summary>The time in which it was up, and its agent was not.</summary>
+    /// <summary>The time in which it was up, and its agent was down or stood still.</summary>
     public double WithoutAgent { get; set; }
 }

@@ -33,8 +33,9 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
             IsLeftOff),
         new(
             "reset",
-            "An armed watchdog resets a host that has no majority, or no agent, for its stated time.",
-            (c, harm) => c.Protected.Hosts.Any(host => host.Resets > 0) && harm.Kind is HarmKind.Restart or HarmKind.DownLonger),
+            "An armed watchdog resets a host that has had no majority for over 60 s, or 10 s with a second link. It also resets one that "
+            + "stands still, or has no agent, for over 10 s.",
+            IsOfAReset),
         new(
             "boot wait",
             "After a power failure, the first host listens 60 s (`startup-grace`) for the other, which may have "
@@ -57,6 +58,15 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
         EverydaySite.Guests.Zip(c.Protected.Guests).Any(guest => guest.First.Home == host && guest.Second.HasMoved);
 
     private static bool WasRightlyFenced(Comparison c, int host) => c.Plain.Hosts[host].Silent > Patience && HasFailedOver(c, host);
+
+    private static bool IsOfAReset(Comparison c, Harm harm)
+    {
+        var host = c.Protected.Hosts[harm.Host];
+        var alone = c.Plain.Hosts[harm.Host].WithoutMajority;
+        var isBeyondItsTime = alone > (c.Site.HasSecondLink ? Patience : Comparison.Minute) || host.WithoutAgent >= Patience - 1;
+        if (host.Resets != 1 || !isBeyondItsTime || !c.Event.BeginsWithAllMembers) return false;
+        return harm.Kind == HarmKind.Restart || IsDelay(harm, host.Boot);
+    }
 
     private static bool IsLeftOff(Comparison c, Harm harm)
     {

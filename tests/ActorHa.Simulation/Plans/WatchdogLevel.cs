@@ -28,6 +28,12 @@ public sealed record Watchdogs(WatchdogLevel Level, bool Nowayout = true, int Ch
     /// <summary>The time-out that is configured.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>See <see cref="SimWatchdog.StaysOpen"/>. It holds at every second site.</summary>
+    public bool StaysOpen => Chips % 2 == 1;
+
+    /// <summary>At one site in seven, the first host's timer was never drilled, and resets nothing.</summary>
+    public bool HasUndrilledTimer => Chips % 7 == 0;
+
     /// <summary>Draws them: one site in four has them.</summary>
     public static Watchdogs? Draw(Random own) => own.Next(12) switch
     {
@@ -51,6 +57,8 @@ public sealed record Watchdogs(WatchdogLevel Level, bool Nowayout = true, int Ch
     /// <summary>Chips have clocks of their own; any two clocks differ by less than 1 %, as is assumed.</summary>
     public void Prepare(WorldModel world)
     {
+        foreach (var host in world.Hosts) host.Watchdog.StaysOpen = StaysOpen;
+        if (HasUndrilledTimer) (world.Hosts[0].Watchdog.IsDrilled, world.Hosts[0].Watchdog.Broken) = (false, true);
         foreach (var m in world.Members) m.Watchdog.ChipRate = 1 + (((m.Number == 0 ? Chips : Chips / 9) % 9 - 4) / 1000.0);
     }
 }

@@ -22,10 +22,12 @@ public sealed partial class Audit
             Breach("I3", FormattableString.Invariant($"the watchdog of {host.Name} resets it, which could feed for {able.TotalSeconds:0} s"));
     }
 
-    /// <summary>A host with a watchdog runs no VM of ours before its timer runs: nothing would end that life.</summary>
+    /// <summary>A host with a watchdog runs no VM of ours before its timer runs, unless it has recorded that it goes without.</summary>
     private void Unarmed(SimMachine machine, SimProcess process)
     {
         if (world.Journal.State.Config.Hosts.GetValueOrDefault(machine.Name)?.Watchdog is null) return;
+        var host = world.Journal.State.Host(machine.Name);
+        if (host.Watchdog is null && host.Suspended?.Incarnation == host.Joined) return;
         // Maintenance disarms the watchdog, and a container may still reboot itself then.
         if (world.Journal.State.Maintenance is not null && world.IsContainer(process.Vm) && process.Epoch is null) return;
         if (world.Member(machine.Name).Watchdog is { Runs: false, Broken: false, Lied: false }) Breach("I2", $"{process.Vm} is started on {machine.Name}, whose watchdog does not run");

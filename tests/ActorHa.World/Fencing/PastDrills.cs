@@ -9,12 +9,18 @@ internal static class PastDrills
     public static void Record(WorldModel world)
     {
         var s = world.Journal.State;
-        Event[] drills =
-        [
-            .. from host in s.Config.Hosts.Keys
-               where HardwareRules.SmartPlugLevel(s.Config, host) is not null
-               select new SmartPlugsDrilled(host, Arming.Fingerprint(s, host)),
-        ];
+        Event[] drills = [.. s.Config.Hosts.Keys.Where(host => s.Host(host).IsFit).SelectMany(host => Of(world, s, host))];
         if (drills.Length > 0) world.Journal.Plant(world.Hosts[0], "the hosts have passed their drills", isSigned: true, drills);
+    }
+
+    private static IEnumerable<Event> Of(WorldModel world, ClusterState s, MemberName host)
+    {
+        if (HardwareRules.SmartPlugLevel(s.Config, host) is not null) yield return new SmartPlugsDrilled(host, Arming.Fingerprint(s, host));
+        if (s.Config.Hosts[host].Watchdog is not { Device: var device, Timeout: var timeout }) yield break;
+        if (!world.Member(host).Watchdog.IsDrilled) yield break;
+        yield return new WatchdogDrillBegan(host, s.Host(host).Joined, world.Admin.Name, world.Admin.Run, s.Agents[host], "operator");
+        yield return new WatchdogLeftUnfed(host, new(device, SimWatchdog.Identity, timeout, timeout, s.Host(host).Macs));
+        yield return new WatchdogDrillTimed(host, timeout);
+        yield return new WatchdogDrillEnded(host, WatchdogDrillOutcome.Passed);
     }
 }

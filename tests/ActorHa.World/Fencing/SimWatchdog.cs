@@ -12,6 +12,8 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     /// <summary>Time between two turns of the hand: that of the agent's thread.</summary>
     public static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(250);
 
+    internal const string Identity = "simulated chip";
+
     private static readonly TimeSpan LookToAct = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(10);
     private WatchdogOrder _order = WatchdogOrder.Nothing;
@@ -26,6 +28,12 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
 
     /// <summary>Speed of the chip's clock against the world's.</summary>
     public double ChipRate { get; set; } = 1;
+
+    /// <summary>It has passed a drill before the run begins.</summary>
+    public bool IsDrilled { get; set; } = true;
+
+    /// <summary>systemd keeps the device open when the agent ends.</summary>
+    public bool StaysOpen { get; set; }
 
     /// <summary>The driver refuses every act; a timer that runs already runs on.</summary>
     public bool Refuses { get; set; }
@@ -60,7 +68,7 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     /// <summary>The agent is gone: the kernel closes the device without the magic letter, and feeds once more (watchdog_release).</summary>
     internal void Closed()
     {
-        if (_open && member.Machine is { Powered: true } machine && (!machine.Frozen || machine.KernelLives)) Feed();
+        if (_open && !StaysOpen && member.Machine is { Powered: true } machine && (!machine.Frozen || machine.KernelLives)) Feed();
         (_open, _acting, _order, _said) = (false, false, WatchdogOrder.Nothing, WatchdogReport.Closed);
     }
 
@@ -109,7 +117,8 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
                     {
                         Releases = o.Releases,
                         Device = o.Config?.Device ?? "",
-                        Identity = "simulated chip",
+                        Identity = Identity,
+                        StaysOpen = StaysOpen,
                     });
                 });
                 break;

@@ -48,6 +48,11 @@ public sealed class SimRecovery(WorldModel world)
     public void Leave(SimMember member)
     {
         if (IsRefused(member, readsPower: false)) return;
+        if (member.Watchdog.Runs)
+        {
+            world.Say(member.Name.Value, "refused: its watchdog's timer runs, and nobody would feed it");
+            return;
+        }
         world.Say(member.Name.Value, "leaves the cluster by force");
         (member.IsInstalled, member.EtcdUp) = (false, false);
         member.KillAgent();

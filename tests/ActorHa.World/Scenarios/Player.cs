@@ -286,6 +286,8 @@ public sealed class Player
                 case "fencing" when value == "none": foreach (var h in b.Hosts.Keys.ToList()) b.Hosts[h] = b.Hosts[h] with { Fencing = [] }; break;
                 case "power-on": b.Policies = b.Policies with { PowerOnAfterFence = w.OneOf<PowerOnPolicy>(value) }; break;
                 case "watchdog": foreach (var h in b.Hosts.Keys.ToList()) b.Hosts[h] = b.Hosts[h] with { Watchdog = new WatchdogConfig("/dev/watchdog0", TimeSpan.FromSeconds(w.Number(value)), false, true) }; break;
+                case "drilled": foreach (var host in _world.Hosts) host.Watchdog.IsDrilled = value == "yes"; break;
+                case "stays-open": foreach (var host in _world.Hosts) host.Watchdog.StaysOpen = value == "yes"; break;
                 case "second-link": b.OnSecondLink.AddRange(value.Split(',').Select(name => new MemberName(name))); break;
                 case "settings" when value == "init": b.IsNewSite = true; break;
                 case "observe-first": b.ObserveFirst = value == "yes"; break;
@@ -353,6 +355,10 @@ public sealed class Player
             case ["watchdog-counts", var host, var yes]:
                 found = WatchdogProtection.WhyNot(_world.Journal.State, new(host)) ?? "yes";
                 met = (found == "yes") == (yes == "yes");
+                break;
+            case ["armed", var host, var yes]:
+                found = _world.Journal.State.Host(new(host)).Watchdog is null ? "no" : "yes";
+                met = found == yes;
                 break;
             case ["admitted", var host, var yes]: found = _world.Journal.State.Host(new(host)).IsFit ? "yes" : "no"; met = found == yes; break;
             case ["request", var host, var yes]: found = _world.Journal.State.Host(new(host)).IsClosed ? "open" : "none"; met = found == yes; break;

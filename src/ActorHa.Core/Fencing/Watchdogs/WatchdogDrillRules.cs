@@ -133,9 +133,9 @@ internal static class WatchdogDrillRules
         if (!h.IsFit && v.SinceLearned(drill.Index) <= DrillRules.Patience)
             return no.Say(host.Value, $"{host} is in a watchdog drill: it is starting up");
         var ended = new WatchdogDrillEnded(host, WatchdogDrillOutcome.Passed);
-        var worth = WatchdogProtection.WhyNotProven(s.Evolve([ended], s.Index + 1), host) is { } why
+        var worth = WatchdogProtection.WhyNoProof(s.Evolve([ended], s.Index + 1), host) is { } why
             ? $"but its watchdog cannot fence it reliably: {why}"
-            : $"so a failover by its watchdog takes {WatchdogProtection.FailoverTime(s, host).TotalSeconds:0} s";
+            : $"so a failover by its watchdog takes at most {WatchdogProtection.FailoverTime(s, host).TotalSeconds:0} s";
         var times = $"reset after {after.TotalSeconds:0.0} s of at most {Limit(timer).TotalSeconds:0.0} s";
         return Decision.Record("watchdog-drill-ended", $"watchdog drill of {host}: good: {times}, {worth}", ended);
     }

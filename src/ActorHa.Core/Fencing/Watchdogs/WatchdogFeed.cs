@@ -101,7 +101,7 @@ public enum WatchdogCondition
 }
 
 /// <summary>
-/// When this host may feed its timer (docs/fencing.md): while less than <c>quorum-timeout</c> has passed since the <b>start</b>
+/// When this host may feed its timer (docs/fencing.md): while less than <c>feed-for</c> has passed since the <b>start</b>
 /// of its last committed write on a state without a request against it.
 /// </summary>
 /// <remarks>
@@ -157,9 +157,9 @@ public sealed record WatchdogFeed
             // The previous agent's WatchdogArmed may still be in flight, and would be binding. After our own entry it can no longer commit.
             if (s.Agents.GetValueOrDefault(v.Self) != v.Run)
                 return new(WatchdogMode.Leave, config, config.Timeout, default, "the start of this agent is not recorded yet");
-            return WatchdogRules.Needed(s, v)
-                ? new(WatchdogMode.Hold, config, config.Timeout, default, "to be armed")
-                : new(WatchdogMode.Release, config, config.Timeout, default, "no VM is here");
+            if (!WatchdogArming.Needed(s, v)) return new(WatchdogMode.Release, config, config.Timeout, default, "it is not needed");
+            var drilledTime = me.IsInWatchdogDrill ? null : WatchdogProtection.DrilledTime(s, v.Self);
+            return new(WatchdogMode.Hold, config, drilledTime ?? config.Timeout, default, "to be armed");
         }
         var timeout = promise?.Timeout ?? arming!.Timeout;
         if (!me.IsLiving) return new(WatchdogMode.Starve, config, timeout, default, "this boot is recorded as fenced");

@@ -28,34 +28,28 @@ public static class WatchdogProtection
     /// <summary>Why the host's watchdog does not protect it now; null = it does.</summary>
     public static string? WhyNot(ClusterState s, MemberName host)
     {
-        if (WhyNotProven(s, host) is { } unproven) return unproven;
+        if (WhyNoProof(s, host) is { } unproven) return unproven;
         var h = s.Host(host);
-        if (h.Watchdog is { } armed)
-            return armed.Timeout == h.WatchdogDrilled!.Timer.ResetsWithin ? null : "its watchdog is still armed with an earlier timeout";
-        // It is armed before a VM starts there.
-        return s.Vms.Keys.Any(vm => s.Owns(host, vm)) ? "its watchdog is not armed" : null;
-    }
-
-    /// <summary>Why no drill has validated the host's watchdog; null = one has.</summary>
-    public static string? WhyNotProven(ClusterState s, MemberName host)
-    {
-        var h = s.Host(host);
-        if (WhyNoProof(s, host) is { } never) return never;
-        if (h.WatchdogDrilled is not { } drill) return $"its watchdog counts only after a drill ({DrillCommand(host)})";
-        if (drill.Timer.Identity == SoftwareIdentity) return "its watchdog is softdog, which cannot reset a hung kernel";
-        if (!IsConfigured(s, host, drill.Timer))
-            return $"its watchdog's device or timeout has changed since the drill ({DrillCommand(host)})";
-        return h.Macs.ToHashSet().SetEquals(drill.Timer.Macs) ? null : $"its machine has changed since the drill ({DrillCommand(host)})";
+        // An empty host arms it when it gets a VM.
+        if (h.Watchdog is not null || !s.Vms.Keys.Any(vm => s.Owns(host, vm))) return null;
+        return h.WhyWatchdogIsSuspended is { } why ? $"its watchdog is not armed: {why}" : "its watchdog is not armed";
     }
 
     /// <summary>
-    /// Why the host does not count as off when its watchdog's time is over; null = it does. A suspended host's timer stands still.
+    /// Why the host does not count as off when its watchdog's time is over; null = it does. Only a drill shows that a timer resets this
+    /// machine, and the timer of a sleeping host stands still.
     /// </summary>
     public static string? WhyNoProof(ClusterState s, MemberName host)
     {
         var h = s.Host(host);
         if (h.CanSleep.Length > 0) return $"it could resume from sleep with its VMs running: {h.CanSleep}";
-        return HasFailed(h) ? $"its watchdog did not reset it in time in the last drill ({DrillCommand(host)})" : null;
+        if (s.Config.Hosts.GetValueOrDefault(host)?.Watchdog is not { } config) return "it has no watchdog";
+        if (HasFailed(h)) return $"its watchdog did not reset it in time in the last drill ({DrillCommand(host)})";
+        if (h.WatchdogDrilled is not { Timer: var timer }) return $"its watchdog counts only after a drill ({DrillCommand(host)})";
+        if (timer.Identity == SoftwareIdentity && !config.ForceSoftdog) return "its watchdog is softdog, which cannot reset a hung kernel";
+        if (!IsConfigured(s, host, timer)) return $"its watchdog's device or timeout has changed since the drill ({DrillCommand(host)})";
+        var isSameMachine = h.Macs.Length == timer.Macs.Length && h.Macs.All(timer.Macs.Contains);
+        return isSameMachine ? null : $"its machine has changed since the drill ({DrillCommand(host)})";
     }
 
     /// <summary>Whether its timer is known to be too slow. Another timeout does not clear that, because the chip is the same.</summary>
@@ -68,14 +62,29 @@ public static class WatchdogProtection
     /// <summary>How long the others wait after a fence request: as armed, or as it would be armed. The host must have a watchdog.</summary>
     public static TimeSpan ExpectedWait(ClusterState s, MemberName host)
     {
-        var h = s.Host(host);
-        if (h.Watchdog is { } armed) return WatchdogTiming.Wait(armed.FeedFor, armed.Timeout);
-        var timeout = s.Config.Hosts[host].Watchdog!.Timeout;
-        var runs = h.WatchdogDrilled is { Timer: var timer } ? timer.ResetsWithin / timer.Timeout : 1;
-        return WatchdogTiming.Wait(s.Config.Timers.QuorumTimeout, timeout * runs);
+        if (s.Host(host).Watchdog is { } armed) return armed.Wait();
+        var config = s.Config.Hosts[host].Watchdog!;
+        return WatchdogTiming.Wait(config.FeedTime(s.Config.Timers), DrilledTime(s, host) ?? config.Timeout);
     }
 
-    /// <summary>Whether this is the timer that the configuration names.</summary>
-    internal static bool IsConfigured(ClusterState s, MemberName host, DrilledTimer timer) =>
-        s.Config.Hosts.GetValueOrDefault(host)?.Watchdog is { } config && config.Device == timer.Device && config.Timeout == timer.Timeout;
+    /// <summary>
+    /// The time from a feeding to the reset with which the host arms; null without a drill that has passed. A drill sets a chip that is
+    /// expected to count twice to half. If it then counts only once, half would not outlast an agent's restart, so it gets the whole.
+    /// </summary>
+    internal static TimeSpan? DrilledTime(ClusterState s, MemberName host)
+    {
+        if (s.Host(host).WatchdogDrilled is not { ResetAfter: { } measured, Timer: var timer }) return null;
+        if (!IsConfigured(s, host, timer)) return null;
+        var hasCountedOnce = measured < timer.Timeout * 1.5;
+        return hasCountedOnce ? s.Config.Hosts[host].Watchdog!.Timeout * Expiries(timer) : timer.ResetsWithin;
+    }
+
+    /// <summary>Whether this is the timer that the configuration names, set to the whole timeout or to its share of it.</summary>
+    internal static bool IsConfigured(ClusterState s, MemberName host, DrilledTimer timer)
+    {
+        if (s.Config.Hosts.GetValueOrDefault(host)?.Watchdog is not { } config || config.Device != timer.Device) return false;
+        return timer.Timeout == config.Timeout || timer.Timeout.TotalSeconds == Math.Floor(config.Timeout.TotalSeconds / Expiries(timer));
+    }
+
+    private static double Expiries(DrilledTimer timer) => timer.ResetsWithin / timer.Timeout;
 }

@@ -2,84 +2,9 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>Fencing by watchdog: arming this host's own, and using another host's armed watchdog as proof.</summary>
+/// <summary>Uses another host's armed watchdog as proof.</summary>
 internal static class WatchdogRules
 {
-    /// <summary>Records that this host's watchdog is armed before VMs may start here, and disarms it when there are none.</summary>
-    public static Decision? Arm(ClusterState s, View v, Refusals no)
-    {
-        var config = s.Config.Hosts.GetValueOrDefault(v.Self)?.Watchdog;
-        var me = s.Host(v.Self);
-        if (!v.IsHost || me.Boot != v.Boot || !me.IsLiving || me.IsClosed) return null;
-        var failed = v.Watchdog.Condition == WatchdogCondition.Failed;
-        if (me.Watchdog is { } promise)
-        {
-            Decision TakeBack(string rule, string because, string reason) =>
-                Decision.Record(rule, because, new WatchdogDisarmed(v.Self, me.Joined, reason));
-            if (failed)
-                return TakeBack("watchdog-lost", $"the watchdog of {v.Self} cannot fence it now: {v.Watchdog.Detail}", v.Watchdog.Detail);
-            if (v.Stopping) return TakeBack("watchdog-disarm", $"the agent of {v.Self} stops: its watchdog is disarmed", "the agent stops");
-            if (config is null) return TakeBack("watchdog-disarm", $"{v.Self} has no watchdog any more: it is disarmed", "not configured");
-            if (!Needed(s, v))
-                return s.Maintenance is null
-                    ? TakeBack("watchdog-disarm", $"no VM is on {v.Self}: its watchdog is disarmed", "no VM is here")
-                    : TakeBack("watchdog-disarm", $"maintenance is on: the watchdog of {v.Self} is disarmed", "maintenance");
-            SayWhatIsOdd(v, config, promise, no);
-            var set = v.Watchdog.Condition == WatchdogCondition.Live ? v.Watchdog.Set : promise.Timeout;
-            if (set != config.Timeout || promise.FeedFor != s.Config.Timers.QuorumTimeout)
-                no.Say(
-                    v.Self.Value,
-                    $"the watchdog of {v.Self} keeps the values that it was armed with ({promise.Timeout.TotalSeconds:0} s, "
-                    + $"quorum-timeout {promise.FeedFor.TotalSeconds:0.#} s): new values apply when it is next armed");
-            return null;
-        }
-        if (config is null) return null;
-        if (failed)
-            return no.Alarm(
-                AlarmKind.Watchdog,
-                v.Self.Value,
-                $"{v.Self} cannot be fenced by its watchdog: {v.Watchdog.Detail}; it takes and starts no VM");
-        if (v.Stopping || !Needed(s, v)) return null;
-        return v.Watchdog.Condition == WatchdogCondition.Live
-            ? Decision.Record("watchdog-arm", $"the watchdog of {v.Self} is armed: {v.Watchdog.Detail}",
-                new WatchdogArmed(v.Self, me.Joined, v.Watchdog.Timeout, s.Config.Timers.QuorumTimeout, v.Watchdog.Detail))
-            : no.Say(v.Self.Value, $"the watchdog of {v.Self} is being opened");
-    }
-
-    /// <summary>Raises alarms for weaknesses that do not prevent arming.</summary>
-    private static void SayWhatIsOdd(View v, WatchdogConfig config, ArmedWatchdog promise, Refusals no)
-    {
-        var wait = WatchdogTiming.Wait(promise.FeedFor, promise.Timeout);
-        if (wait > config.TakeoverWithin)
-            no.Alarm(
-                AlarmKind.Watchdog,
-                v.Self.Value,
-                $"with the watchdog of {v.Self}, its VMs fail over after {wait.TotalSeconds:0} s, "
-                + $"later than takeover-within = {config.TakeoverWithin.TotalSeconds:0} s: "
-                + $"it resets the host after {promise.Timeout.TotalSeconds:0} s without a keepalive");
-        if (v.Watchdog.StopsAtReboot)
-            no.Alarm(
-                AlarmKind.Watchdog,
-                v.Self.Value,
-                $"the kernel disables the watchdog of {v.Self} during a reboot, so a host that hangs then is not reset: "
-                + "put watchdog.stop_on_reboot=0 on its command line");
-    }
-
-    /// <summary>
-    /// Whether the timer must run: a VM is or may be here, would come here now, or another host is about to lose its VMs.
-    /// </summary>
-    public static bool Needed(ClusterState s, View v)
-    {
-        if (!v.IsHost || s.IsObserving) return false;
-        // It would be no proof, and would reset the host for work on the network. What has begun here needs it until it is over.
-        if (s.Maintenance is not null) return s.Derived.Seen(v).Any(vm => IsArriving(s, v, vm));
-        if (VmProcesses.AnyHere(s, v) || s.Host(v.Self).IsInWatchdogDrill) return true;
-        if (v.Stopping || !s.Host(v.Self).IsFit) return false;
-        // A hook asks again and again while it waits for this.
-        if (v.Now - v.StartRequestedAt < s.Config.Timers.QuorumTimeout) return true;
-        return Array.Exists(s.Derived.Others(v.Self), static h => h.State.IsClosed) || Takeover.WouldTake(s, v);
-    }
-
     /// <summary>
     /// Records the proof that another host's watchdog has reset it. The wait is measured on a host's clock, never on a witness's, which may
     /// be a VM that was paused.
@@ -102,7 +27,7 @@ internal static class WatchdogRules
                 continue;
             }
             var promise = s.Host(host).Watchdog!;
-            var wait = WatchdogTiming.Wait(promise.FeedFor, promise.Timeout);
+            var wait = promise.Wait();
             ImmutableArray<string> says =
             [
                 .. r.Half?.Says ?? [],
@@ -150,7 +75,7 @@ internal static class WatchdogRules
             var forWhom = NeedsTwo(s, host)
                 ? $"; without that second proof its VMs wait for an operator (actorha fence confirm {host})"
                 : "";
-            return Alarm(AlarmKind.Watchdog, $"{host} cannot be fenced by its watchdog: it was not armed in its last boot{forWhom}");
+            return Alarm(AlarmKind.Watchdog, $"{host} cannot be fenced by its watchdog: it was not armed{forWhom}");
         }
         if (WatchdogProtection.WhyNoProof(s, host) is { } why)
             return Alarm(
@@ -160,7 +85,7 @@ internal static class WatchdogRules
         if (s.Maintenance is not null)
             return Alarm(AlarmKind.Maintenance, $"{host}: its watchdog does not count as proof during maintenance");
         if (!s.Host(v.Self).IsFit) return Waits($"{v.Self} may not run VMs yet, or is being fenced, so it cannot declare {host} fenced");
-        var wait = WatchdogTiming.Wait(promise.FeedFor, promise.Timeout);
+        var wait = promise.Wait();
         if (v.SinceLearned(Math.Max(r.Index, promise.Index)) < wait)
             return Waits($"{host} is reset by its watchdog within {wait.TotalSeconds:0.#} s of request {r.Number}: waiting");
         // The host must be completely silent by now. Otherwise its watchdog has not worked.
@@ -170,7 +95,4 @@ internal static class WatchdogRules
                 $"{host} must have been reset by its watchdog {wait.TotalSeconds:0.#} s after request {r.Number}, "
                 + $"but it is {v.Peer(host).Verdict}: its watchdog is not trusted");
     }
-
-    private static bool IsArriving(ClusterState s, View v, in SeenVm vm) =>
-        vm.Seen.Condition == VmCondition.Starting || s.OperationOf(vm.Vm) is { IsMigrating: true, Migration: { } m } && m.Target == v.Self;
 }

@@ -1,0 +1,133 @@
+namespace ActorHa.Core;
+
+/// <summary>Arms this host's watchdog while it has VMs and a reset could lead to their failover, and disarms it otherwise.</summary>
+internal static class WatchdogArming
+{
+    /// <summary>etcd has no more voters than this.</summary>
+    private const int MostVoters = 5;
+
+    /// <summary>The rule. Before a VM starts here, it has recorded either the arming or the reason for going without.</summary>
+    public static Decision? Arm(ClusterState s, View v, Refusals no)
+    {
+        var config = s.Config.Hosts.GetValueOrDefault(v.Self)?.Watchdog;
+        var me = s.Host(v.Self);
+        if (!v.IsHost || me.Boot != v.Boot || !me.IsLiving || me.IsClosed) return null;
+        if (config is null)
+            return me.Watchdog is null ? null : Disarm(s, v, $"{v.Self} has no watchdog any more: it is disarmed", "not configured");
+
+        var failure = v.Watchdog.Condition == WatchdogCondition.Failed ? v.Watchdog.Detail : null;
+        if (failure is not null) no.Alarm(AlarmKind.Watchdog, v.Self.Value, $"{v.Self} cannot be fenced by its watchdog: {failure}");
+        var isWanted = !v.Stopping && HasOrExpectsVms(s, v);
+        if (isWanted && MaySuspend(s) && (WhyUseless(s, v) ?? failure) is { } why) return Suspend(s, v, why);
+        if (me.Watchdog is { } promise) return Review(s, v, config, promise, no);
+        if (!isWanted || failure is not null) return null;
+        return v.Watchdog.Condition == WatchdogCondition.Live
+            ? Decision.Record("watchdog-arm", $"the watchdog of {v.Self} is armed: {v.Watchdog.Detail}", Terms(s, v, config))
+            : no.Say(v.Self.Value, $"the watchdog of {v.Self} is being opened");
+    }
+
+    /// <summary>Whether the timer must run: for a drill, or because it is to be armed.</summary>
+    public static bool Needed(ClusterState s, View v)
+    {
+        if (s.Host(v.Self).IsInWatchdogDrill && s.Maintenance is null) return true;
+        return HasOrExpectsVms(s, v) && !(MaySuspend(s) && WhyUseless(s, v) is not null);
+    }
+
+    /// <summary>Older members reject a start on a host whose watchdog is not armed, so beside them it is armed as they expect.</summary>
+    private static bool MaySuspend(ClusterState s) => s.AllRead(new WatchdogSuspended(default, Incarnation.None, ""));
+
+    /// <summary>Why no failover could follow a reset of this host; null = one could.</summary>
+    private static string? WhyUseless(ClusterState s, View v)
+    {
+        if (WatchdogProtection.WhyNoProof(s, v.Self) is { } noProof) return noProof;
+        var hosts = s.Derived.Others(v.Self).Where(other => other.State.Counts).ToList();
+        if (!hosts.Exists(other => other.State is { IsFit: true, Leaving: false } && IsUp(v, other.Host)))
+            return "no other host could take its VMs";
+
+        List<MemberName> others = [.. hosts.Select(other => other.Host), .. s.Config.Witnesses];
+        var voters = Math.Min(others.Count + 1, MostVoters);
+        if (others.Count(other => IsUp(v, other)) * 2 <= voters) return "the other members would have no majority without it";
+
+        var keepsItsVms = s.Own(v).Length > 0 && !new SilentHostNeed(s, v, v.Self, v.Self).MayRunGuests;
+        return keepsItsVms ? "none of its VMs could run on another host" : null;
+    }
+
+    /// <summary>A member whose agent alone is down still votes.</summary>
+    private static bool IsUp(View v, MemberName member) => v.Peer(member).Verdict is not (Verdict.Silent or Verdict.PoweredOff);
+
+    /// <summary>Whether a VM is or may be here, would come here now, or another host is about to lose its VMs.</summary>
+    private static bool HasOrExpectsVms(ClusterState s, View v)
+    {
+        if (!v.IsHost || s.IsObserving) return false;
+        // It would be no proof, and would reset the host for work on the network. What has begun here needs it until it is over.
+        if (s.Maintenance is not null) return s.Derived.Seen(v).Any(vm => IsArriving(s, v, vm));
+        if (VmProcesses.AnyHere(s, v)) return true;
+        if (v.Stopping || !s.Host(v.Self).IsFit) return false;
+        // A hook asks again and again while it waits for this.
+        if (v.Now - v.StartRequestedAt < s.Config.Timers.QuorumTimeout) return true;
+        return Array.Exists(s.Derived.Others(v.Self), static h => h.State.IsClosed) || Takeover.WouldTake(s, v);
+    }
+
+    private static Decision? Suspend(ClusterState s, View v, string why)
+    {
+        var me = s.Host(v.Self);
+        if (me.WhyWatchdogIsSuspended == why) return null;
+        return Decision.Record(
+            "watchdog-suspend", $"the watchdog of {v.Self} is not armed: {why}", new WatchdogSuspended(v.Self, me.Joined, why));
+    }
+
+    /// <summary>Disarms an armed watchdog that is not needed, or whose terms no longer hold.</summary>
+    private static Decision? Review(ClusterState s, View v, WatchdogConfig config, ArmedWatchdog promise, Refusals no)
+    {
+        if (v.Watchdog is { Condition: WatchdogCondition.Failed, Detail: var failure })
+            return Disarm(s, v, $"the watchdog of {v.Self} cannot fence it now: {failure}", failure);
+        if (v.Stopping) return Disarm(s, v, $"the agent of {v.Self} stops: its watchdog is disarmed", "the agent stops");
+        if (!HasOrExpectsVms(s, v))
+            return s.Maintenance is null
+                ? Disarm(s, v, $"no VM is on {v.Self}: its watchdog is disarmed", "no VM is here")
+                : Disarm(s, v, $"maintenance is on: the watchdog of {v.Self} is disarmed", "maintenance");
+
+        var terms = Terms(s, v, config);
+        var hasOtherTerms = terms.FeedFor != promise.FeedFor || terms.StaysOpen != promise.StaysOpen;
+        if (hasOtherTerms && v.Watchdog.Condition == WatchdogCondition.Live)
+            return Disarm(s, v, $"the watchdog of {v.Self} is to be armed with other times", "other times");
+        SayWhatIsOdd(v, config, promise, no);
+        return null;
+    }
+
+    private static WatchdogArmed Terms(ClusterState s, View v, WatchdogConfig config)
+    {
+        var feedFor = config.FeedTime(s.Config.Timers);
+        var armed = new WatchdogArmed(v.Self, s.Host(v.Self).Joined, v.Watchdog.Timeout, feedFor, v.Watchdog.Detail);
+        var shorter = armed with { StaysOpen = v.Watchdog.StaysOpen };
+        return s.AllRead(shorter) ? shorter : armed;
+    }
+
+    private static Decision Disarm(ClusterState s, View v, string because, string reason)
+    {
+        var rule = v.Watchdog.Condition == WatchdogCondition.Failed ? "watchdog-lost" : "watchdog-disarm";
+        return Decision.Record(rule, because, new WatchdogDisarmed(v.Self, s.Host(v.Self).Joined, reason));
+    }
+
+    /// <summary>Raises alarms for weaknesses that do not prevent arming.</summary>
+    private static void SayWhatIsOdd(View v, WatchdogConfig config, ArmedWatchdog promise, Refusals no)
+    {
+        var wait = promise.Wait();
+        if (wait > config.TakeoverWithin)
+            no.Alarm(
+                AlarmKind.Watchdog,
+                v.Self.Value,
+                $"with the watchdog of {v.Self}, its VMs fail over after {wait.TotalSeconds:0} s, "
+                + $"later than takeover-within = {config.TakeoverWithin.TotalSeconds:0} s: "
+                + $"it resets the host after {promise.Timeout.TotalSeconds:0} s without a keepalive");
+        if (v.Watchdog.StopsAtReboot)
+            no.Alarm(
+                AlarmKind.Watchdog,
+                v.Self.Value,
+                $"the kernel disables the watchdog of {v.Self} during a reboot, so a host that hangs then is not reset: "
+                + "run actorha watchdog setup there, which sets watchdog.stop_on_reboot=0");
+    }
+
+    private static bool IsArriving(ClusterState s, View v, in SeenVm vm) =>
+        vm.Seen.Condition == VmCondition.Starting || s.OperationOf(vm.Vm) is { IsMigrating: true, Migration: { } m } && m.Target == v.Self;
+}
