@@ -135,8 +135,8 @@ internal static class PowerRules
                     $"{host} was fenced {h.Fences} times: it stays off until released (actorha host release {host})");
                 continue;
             }
-            var why = WhyNot(s, v, host) ?? WhyNotYet(s, v, host) ?? HypervisorQuorum.WhyNoAutomaticPowerOn(s, v, host);
-            if (why is not null) { no.Say(host.Value, why); continue; }
+            if ((WhyNot(s, v, host) ?? WhyNotYet(s, v, host)) is { } why) { no.Say(host.Value, why); continue; }
+            if (HypervisorQuorum.WhyNoAutomaticPowerOn(s, v, host) is { } vote) { no.Add(vote); continue; }
             // The surviving host powers it on. The witness steps in if no host does.
             var turn = v.IsHost ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter;
             var waits = PendingPowerOff.MayCome(s, v with { Now = v.Now - turn }, host)

@@ -42,7 +42,7 @@ public static class HypervisorQuorum
     private static readonly Version FirstThatLowers = new(0, 6, 0);
 
     /// <summary>Why no policy may power this host on; null when the hypervisor's quorum is no obstacle.</summary>
-    public static string? WhyNoAutomaticPowerOn(ClusterState s, View v, MemberName host)
+    public static Refusal? WhyNoAutomaticPowerOn(ClusterState s, View v, MemberName host)
     {
         foreach (var (survivor, state) in s.EachHost())
         {
@@ -50,10 +50,13 @@ public static class HypervisorQuorum
             var isOff = survivor != v.Self && (!state.IsLiving || v.Peer(survivor).Verdict == Verdict.PoweredOff);
             if (survivor == host || isOff) continue;
             if (KnownVote(s, v, survivor) == DeviceVote.Lowered)
-                return $"{host} stays off: {survivor} has Proxmox's quorum without the QDevice. Repair the QDevice, "
-                    + $"or check the network between the hosts and run actorha power on {host}";
+                return new(
+                    host.Value,
+                    $"{host} stays off: {survivor} has Proxmox's quorum without the QDevice. Repair the QDevice, "
+                    + $"or check the network between the hosts and run actorha power on {host}",
+                    AlarmKind.NoTolerance);
             if (MayBeLowering(s, v, survivor, host))
-                return $"{host} is not powered on yet: it is not known whether the QDevice votes for {survivor}";
+                return new(host.Value, $"{host} is not powered on yet: it is not known whether the QDevice votes for {survivor}");
         }
         return null;
     }

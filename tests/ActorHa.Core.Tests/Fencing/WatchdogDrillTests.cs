@@ -21,7 +21,8 @@ public sealed class WatchdogDrillTests
         c.Later(60).Decides().ThenNothing("waiting for it to be reset, and to boot");
         Assert.NotNull(WatchdogProtection.WhyNot(c.State, B));
         c.And(Joins(B, 2)).Decides().ThenNothing("it is starting up");
-        c.And(Admits(B, 2)).Decides().ThenBecause("good: reset after 9.9 s of at most 11.1 s, so a failover by its watchdog takes 38 s");
+        c.And(Admits(B, 2)).Decides()
+            .ThenBecause("good: reset after 9.9 s of at most 11.1 s, so a failover by its watchdog takes at most 38 s");
         c.Settle();
         Assert.Null(WatchdogProtection.WhyNot(c.State, B));
         c.Sees(B, Verdict.Alive).Decides().ThenSaysNo("rainbowdash cannot be fenced");
@@ -71,7 +72,7 @@ public sealed class WatchdogDrillTests
 
     [Fact]
     public void A_timer_that_still_has_an_earlier_timeout_is_not_drilled() =>
-        Aborts(Site().After(Order).As(B).Sees(v => v with { Watchdog = Live with { Set = Sec(20) } }), "earlier settings");
+        Aborts(Site().After(Order).As(B).Sees(v => v with { Watchdog = Live with { Set = Sec(20), Timeout = Sec(20) } }), "earlier settings");
 
     [Fact]
     public void A_host_that_outlives_its_timeout_has_failed_by_its_own_clock_and_by_the_observers()
@@ -129,7 +130,6 @@ public sealed class WatchdogDrillTests
         IsVoid(Drilled(Timer).And(Configures(Alone(Dog with { Timeout = Sec(12) }), 2)), "has changed");
         IsVoid(Drilled(Timer).And(Joins(B, 3) with { Macs = ["02:00:00:00:00:09"] }), "its machine has changed");
         IsVoid(Drilled(Timer).And(Joins(B, 3, canSleep: "mem")), "sleep");
-        IsVoid(Drilled(Timer).And(new WatchdogArmed(B, I(2), Sec(12), Sec(6), "")), "an earlier timeout");
         IsVoid(Drilled(Timer).Runs(Mail, B, 9, life: 2), "not armed");
         var c = Drilled(Timer).As(B, life: 2).Sees(v => v with { Watchdog = Live });
         Assert.DoesNotContain(c.Settle(), e => e is WatchdogDrillVoided);
@@ -140,11 +140,13 @@ public sealed class WatchdogDrillTests
     }
 
     [Theory]
-    [InlineData(WatchdogDrillOutcome.Aborted, true)]
+    [InlineData(WatchdogDrillOutcome.Passed, true)]
+    [InlineData(WatchdogDrillOutcome.Aborted, false)]
     [InlineData(WatchdogDrillOutcome.Late, false)]
-    public void A_watchdog_that_has_failed_its_drill_frees_no_VM_and_the_forecast_says_so(WatchdogDrillOutcome outcome, bool isProof)
+    public void Only_a_watchdog_that_has_passed_its_drill_frees_a_VM_and_the_forecast_says_so(WatchdogDrillOutcome outcome, bool isProof)
     {
-        var c = Site().As(B).And(Began(1) with { Host = A }, new WatchdogLeftUnfed(A, Timer), new WatchdogDrillEnded(A, outcome));
+        var c = Site().As(B).And(Began(1) with { Host = A }, new WatchdogLeftUnfed(A, Timer with { Macs = Joins(A).Macs }));
+        c.And(new WatchdogDrillTimed(A, Sec(10)), new WatchdogDrillEnded(A, outcome));
         c.And(new WatchdogArmed(A, I(1), Sec(10), Sec(6), ""));
         Assert.Equal(isProof, Forecast.Of(c.State, c.View, A, new([A, B, W])).Obstacle is null);
         c.And(Asks(A, B)).Later(40).Sees(A, Verdict.Silent, 42);

@@ -286,7 +286,7 @@ public sealed class WatchdogFeedTests
     {
         WatchdogOrder Now(Case c) => WatchdogFeed.Empty.Order(c.State, c.View, null);
         Assert.Equal(WatchdogMode.Release, Now(Case.TheSite(WithDog)).Mode);
-        Assert.Equal(WatchdogMode.Hold, Now(Case.TheSite(WithDog).As(A)).Mode);
+        Assert.Equal(WatchdogMode.Hold, Now(Case.TheSite(WithDog).And(OlderWitness).As(A)).Mode);
         var promised = Case.TheSite(WithDog).And(new WatchdogArmed(B, I(1), Sec(10), Sec(6), ""));
         Assert.Equal(WatchdogMode.Feed, Now(promised).Mode);
         Assert.Equal(WatchdogMode.Release, Now(promised.As(B, life: 2)).Mode);

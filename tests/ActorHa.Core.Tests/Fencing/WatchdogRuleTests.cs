@@ -4,28 +4,35 @@ using static ActorHa.Core.Tests.Cast;
 namespace ActorHa.Core.Tests;
 
 /// <summary>The promise of a host about its watchdog, and what its word is worth to another.</summary>
-public sealed class WatchdogRuleTests
+public sealed partial class WatchdogRuleTests
 {
     private static readonly WatchdogConfig Dog = new("/dev/watchdog0", Sec(10), false, true);
-    private static readonly WatchdogReport Live = new(WatchdogCondition.Live, Sec(10), "iTCO_wdt, 10 s");
+    private static readonly WatchdogReport Live = new(WatchdogCondition.Live, Sec(10), "iTCO_wdt, 10 s") { Identity = "iTCO_wdt" };
 
     /// <summary>(6 s + 3 × 10 s) + 1 %.</summary>
     private const double Wait = 36.36;
 
     private static WatchdogArmed Arms(MemberName host, int life = 1) => new(host, I(life), Sec(10), Sec(6), "iTCO_wdt, 10 s");
 
-    private static Case WithDogs(bool two = false) => TheSite(b =>
+    private static WatchdogSuspended IsLast(MemberName host) => new(host, I(1), "no other host could take its VMs");
+
+    private static Case WithDogs(bool two = false) => Undrilled(two).With(s => Drilled(Drilled(s, A), B));
+
+    private static ClusterState Drilled(ClusterState s, MemberName host, int set = 10, int within = 10, double measured = 10) =>
+        s.With(host, h => h with { WatchdogDrilled = new(new(Dog.Device, "iTCO_wdt", Sec(set), Sec(within), h.Macs), Sec(measured), 1) });
+
+    private static Case Undrilled(bool two = false) => TheSite(b =>
     {
         foreach (var host in b.Hosts.Keys.ToList()) b.Hosts[host] = b.Hosts[host] with { Watchdog = Dog };
         b.Policies = b.Policies with { RequireTwoProofs = two };
     });
 
-    /// <summary>Applejack promised and is silent; rainbowdash promised too and is well.</summary>
+    /// <summary>Applejack promised and is silent; rainbowdash is well.</summary>
     private static Case Silent(bool two = false, bool promised = true)
     {
         var c = WithDogs(two);
         if (promised) c.And(Arms(A));
-        return c.AndMine(Arms(B)).Sees(v => v with { Watchdog = Live }).And(Asks(A, B)).AndMine(Switches(A, B)).Sees(A, Verdict.Silent, 100);
+        return c.AndMine(IsLast(B)).And(Asks(A, B)).AndMine(Switches(A, B)).Sees(A, Verdict.Silent, 100);
     }
 
     [Fact]
@@ -49,19 +56,19 @@ public sealed class WatchdogRuleTests
     [Fact]
     public void A_host_that_is_to_get_vms_arms_before_it_takes_them()
     {
-        var c = WithDogs().And(Asks(A, W)).And(Switches(A, W)).Sees(A, Verdict.Silent);
+        var c = WithDogs().And(new StandbyBegan(A, "operator"), new VmReleased(Mail, E(1), false));
         c.Decides().ThenRecordsNo<WatchdogArmed>();
         c.Sees(v => v with { Watchdog = Live }).Decides().ThenBecause("the watchdog of rainbowdash is armed: iTCO_wdt").ThenRecords<WatchdogArmed>(a => a is { Timeout.TotalSeconds: 10, FeedFor.TotalSeconds: 6 } && a.Incarnation == I(1));
     }
 
     [Fact]
-    public void An_unarmed_host_takes_and_starts_nothing_and_says_why()
+    public void Beside_an_older_member_an_unarmed_host_takes_and_starts_nothing_and_says_why()
     {
-        var free = WithDogs().And(new VmReleased(Mail, E(1), false)).And(Asks(A, W)).And(Fenced(A)).Sees(A, Verdict.PoweredOff);
+        var free = WithDogs().And(OlderWitness).And(new VmReleased(Mail, E(1), false)).And(Asks(A, W)).And(Fenced(A)).Sees(A, Verdict.PoweredOff);
         Assert.DoesNotContain(free.Settle(), e => e is VmAssigned or VmStarting);
         free.Decides().ThenNothing("rainbowdash takes and starts no VM yet: the watchdog of rainbowdash is not armed");
         free.Sees(v => v with { Watchdog = new(WatchdogCondition.Failed, default, "there is no /dev/watchdog0") })
-            .Decides().ThenNothing("rainbowdash cannot be fenced by its watchdog: there is no /dev/watchdog0; it takes and starts no VM");
+            .Decides().ThenNothing("rainbowdash cannot be fenced by its watchdog: there is no /dev/watchdog0");
         free.Sees(v => v with { Watchdog = Live }).AndMine(Arms(B)).Decides().ThenRecords<VmAssigned>().ThenRecords<VmStarting>();
         free.Sees(v => v with { Watchdog = WatchdogReport.Closed }).Decides().ThenNothing("the watchdog of rainbowdash is not fed");
     }
@@ -81,7 +88,7 @@ public sealed class WatchdogRuleTests
         WithDogs().And(Arms(B)).Sees(v => v with { Watchdog = Live }).Decides().ThenBecause("no VM is on rainbowdash").ThenRecords<WatchdogDisarmed>();
         var busy = WithDogs().And(Arms(A)).As(A).Sees(v => v with { Watchdog = Live });
         busy.Decides().ThenQuiet();
-        busy.Sees(v => v with { Watchdog = new(WatchdogCondition.Failed, default, "takes no feeding") }).Decides().ThenBecause("cannot fence it now: takes no feeding").ThenRecords<WatchdogDisarmed>();
+        busy.Sees(v => v with { Watchdog = new(WatchdogCondition.Failed, default, "takes no feeding") }).Decides().ThenBecause("is not armed: takes no feeding").ThenRecords<WatchdogSuspended>();
         busy.Sees(v => v with { Watchdog = Live, Stopping = true }).Decides().ThenBecause("the agent of applejack stops: its watchdog is disarmed");
     }
 
@@ -119,7 +126,7 @@ public sealed class WatchdogRuleTests
     [Fact]
     public void The_wait_goes_by_what_was_promised_and_not_by_the_newest_configuration()
     {
-        var c = WithDogs().And(new WatchdogArmed(A, I(1), Sec(60), Sec(12), "slow")).AndMine(Arms(B)).Sees(v => v with { Watchdog = Live }).And(Asks(A, B)).AndMine(Switches(A, B));
+        var c = WithDogs().And(new WatchdogArmed(A, I(1), Sec(60), Sec(12), "slow")).AndMine(IsLast(B)).And(Asks(A, B)).AndMine(Switches(A, B));
         ThatSeesAgain(c.Later(193)).Decides().ThenRecordsNo<HostFenced>();
         ThatSeesAgain(c.Later(1.5)).Decides().ThenRecords<HostFenced>();
     }
@@ -127,7 +134,7 @@ public sealed class WatchdogRuleTests
     [Fact]
     public void A_boot_that_never_promised_is_never_proven_off_by_time()
     {
-        ThatSeesAgain(Silent(promised: false).Later(1000)).Decides().ThenRecordsNo<HostFenced>().ThenNothing("applejack cannot be fenced by its watchdog: it was not armed in its last boot");
+        ThatSeesAgain(Silent(promised: false).Later(1000)).Decides().ThenRecordsNo<HostFenced>().ThenNothing("applejack cannot be fenced by its watchdog: it was not armed");
         Assert.Contains("that was not armed", Breach(Silent(promised: false).State, new HostFenced(E(5), A, I(1), new("watchdog", []))), StringComparison.Ordinal);
     }
 
@@ -157,7 +164,7 @@ public sealed class WatchdogRuleTests
         var clock = ThatSeesAgain(Silent(two: true).Later(1000));
         clock.Decides().ThenRecordsNo<HostFenced>().ThenNothing("two proofs are required, the device has not proven it off");
 
-        var device = WithDogs(two: true).And(Arms(A)).AndMine(Arms(B)).Sees(v => v with { Watchdog = Live }).And(Asks(A, B)).AndMine(Switches(A, B)).Sees(A, Verdict.PoweredOff);
+        var device = WithDogs(two: true).And(Arms(A)).AndMine(IsLast(B)).And(Asks(A, B)).AndMine(Switches(A, B)).Sees(A, Verdict.PoweredOff);
         device.Sees(A, Reports(device.Index, FencerOutcome.Proven)).Decides().ThenBecause("the first of two proofs").ThenRecordsNo<HostFenced>().ThenRecords<FenceHalfProven>();
         Assert.Contains("two are required", Breach(device.State, Fenced(A)), StringComparison.Ordinal);
     }
@@ -205,16 +212,7 @@ public sealed class WatchdogRuleTests
     {
         WithDogs().Sees(v => v with { Watchdog = Live }).Decides().ThenRecordsNo<WatchdogArmed>();
         WithDogs().As(A).Sees(v => v with { Watchdog = Live, Stopping = true }).Decides().ThenRecordsNo<WatchdogArmed>();
-        WithDogs().As(A).Sees(v => v with { Watchdog = new(WatchdogCondition.Failed, default, "there is none") }).Decides().ThenNothing("applejack cannot be fenced by its watchdog", alarm: true);
-    }
-
-    [Fact]
-    public void A_promise_keeps_its_old_values_and_says_so()
-    {
-        var c = WithDogs().And(Arms(A)).As(A).Sees(v => v with { Watchdog = Live });
-        c.Decides().ThenSaysNo("keeps the values that it was armed with");
-        c.And(new ConfigurationApplied(2, "sha2", "", c.State.Config with { Timers = c.State.Config.Timers with { QuorumTimeout = Sec(7) } }, "operator"))
-            .Decides().ThenSays("the watchdog of applejack keeps the values that it was armed with (10 s, quorum-timeout 6 s)");
+        WithDogs().As(A).Sees(v => v with { Watchdog = new(WatchdogCondition.Failed, default, "there is none") }).Decides().ThenSays("applejack cannot be fenced by its watchdog", alarm: true);
     }
 
     /// <summary>A timer whose time must run out twice promises twice of it, and the others wait for that.</summary>
@@ -222,10 +220,9 @@ public sealed class WatchdogRuleTests
     public void A_reason_that_makes_its_promise_late_or_worthless_is_an_alarm()
     {
         var twice = WithDogs().And(new WatchdogArmed(A, I(1), Sec(20), Sec(6), "")).As(A)
-            .Sees(v => v with { Watchdog = new(WatchdogCondition.Live, Sec(20), "iTCO_wdt") { Set = Sec(10), StopsAtReboot = true } });
+            .Sees(v => v with { Watchdog = Live with { Timeout = Sec(20), Set = Sec(10), StopsAtReboot = true } });
         twice.Decides().ThenSays("its VMs fail over after 67 s, later than takeover-within = 60 s", alarm: true)
-            .ThenSays("put watchdog.stop_on_reboot=0 on its command line", alarm: true)
-            .ThenSaysNo("keeps the values that it was armed with");
+            .ThenSays("watchdog.stop_on_reboot=0", alarm: true);
         WithDogs().And(Arms(A)).As(A).Sees(v => v with { Watchdog = Live }).Decides()
             .ThenSaysNo("takeover-within")
             .ThenSaysNo("stop_on_reboot");
@@ -242,7 +239,7 @@ public sealed class WatchdogRuleTests
     [Fact]
     public void The_watchdog_is_needed_for_vms_that_are_or_may_be_here_or_would_come()
     {
-        Case Empty() => WithDogs().And(new VmReleased(Mail, E(1), false)).Sees(v => v with { Stopping = true });
+        Case Empty() => WithDogs().And(OlderWitness).And(new VmReleased(Mail, E(1), false)).Sees(v => v with { Stopping = true });
         static bool Needed(Case c) => WatchdogArming.Needed(c.State, c.View);
         Assert.False(Needed(Empty()));
         Assert.True(Needed(Empty().And(new VmAssigned(Mail, B, I(1), E(9)))));
@@ -250,15 +247,15 @@ public sealed class WatchdogRuleTests
         Assert.False(Needed(Empty().And(new VmStrayFound(Mail, A, I(1), RunOf(A), 7))));
         Assert.False(Needed(Empty().And(new VmStrayFound(Mail, B, I(1), RunOf(B), 7)).And(Joins(B, 2))));
         // Another host is closed: its VMs may come, but neither to an agent that stops nor to a host that is not admitted.
-        Assert.True(Needed(WithDogs().And(Asks(A, B))));
-        Assert.False(Needed(WithDogs().And(Asks(A, B)).Sees(v => v with { Stopping = true })));
-        Assert.False(Needed(WithDogs().And(Joins(B, 2)).And(Asks(A, W))));
+        Assert.True(Needed(WithDogs().And(OlderWitness).And(Asks(A, B))));
+        Assert.False(Needed(WithDogs().And(OlderWitness).And(Asks(A, B)).Sees(v => v with { Stopping = true })));
+        Assert.False(Needed(WithDogs().And(OlderWitness).And(Joins(B, 2)).And(Asks(A, W))));
     }
 
     [Fact]
     public void The_device_s_proof_is_kept_once_and_frees_nothing_by_being_repeated()
     {
-        var c = WithDogs(two: true).And(Arms(A)).AndMine(Arms(B)).Sees(v => v with { Watchdog = Live }).And(Asks(A, B)).AndMine(Switches(A, B)).Sees(A, Verdict.PoweredOff);
+        var c = WithDogs(two: true).And(Arms(A)).AndMine(IsLast(B)).And(Asks(A, B)).AndMine(Switches(A, B)).Sees(A, Verdict.PoweredOff);
         var report = Reports(c.Index, FencerOutcome.Proven);
         c.Sees(A, report).Decides().ThenRecords<FenceEnded>(e => e.AllAnswered && e.Switch == report.Switch);
         c.Sees(A, report with { AllAnswered = false }).Decides().ThenRecordsNo<FenceEnded>().ThenRecords<FenceHalfProven>();

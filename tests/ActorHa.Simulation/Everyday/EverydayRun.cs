@@ -130,6 +130,7 @@ internal sealed class EverydayRun
         var other = _world.Hosts[1 - host.Number];
         var witness = _world.Members[SiteControls.Witness];
         if (host.Machine.Frozen || (host is { IsInstalled: true, Mind: null } && IsUp(host))) outcome.WithoutAgent += Step;
+        if (!_controls.HasLink(host) && _controls.HasLink(other)) outcome.Isolated += Step;
         if (Reaches(host, other) || Reaches(host, witness)) return;
         if (Reaches(other, witness)) outcome.Silent += Step;
         if (host.Machine.Booted) outcome.WithoutMajority += Step;

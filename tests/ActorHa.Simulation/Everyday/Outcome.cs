@@ -67,6 +67,9 @@ public sealed record HostOutcome(string Name)
     /// <summary>The time in which it was unreachable, while the other two members reached each other.</summary>
     public double Silent { get; set; }
 
+    /// <summary>The time in which its main link was down, and that of the other host was not.</summary>
+    public double Isolated { get; set; }
+
     /// <summary>The time in which it was up, but reached no other member, or stood still.</summary>
     public double WithoutMajority { get; set; }
 

@@ -11,6 +11,7 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
     /// <summary>Seconds of silence that the manual says a new site survives.</summary>
     private const double Patience = 10;
 
+    private const double IsolationLimit = 120;
     private const double StartupGrace = 60;
     private const double CommandLifetime = 180;
 
@@ -20,7 +21,8 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
         new(
             "fence",
             "A host that is silent for over 10 s is fenced if that brings a guest back. Its guests restart, a replica loses what its "
-            + "`max-data-loss` allows, and those that cannot fail over wait for its boot.",
+            + "`max-data-loss` allows, and those that cannot fail over wait for its boot. With a second link, the same holds for a host "
+            + "whose guests have had no network for 2 min (`isolation-limit`) and cannot be moved.",
             IsOfAFence),
         new(
             "majority",
@@ -57,7 +59,8 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
     private static bool HasFailedOver(Comparison c, int host) =>
         EverydaySite.Guests.Zip(c.Protected.Guests).Any(guest => guest.First.Home == host && guest.Second.HasMoved);
 
-    private static bool WasRightlyFenced(Comparison c, int host) => c.Plain.Hosts[host].Silent > Patience && HasFailedOver(c, host);
+    private static bool WasRightlyFenced(Comparison c, int host) =>
+        c.Plain.Hosts[host] is { Silent: > Patience } or { Isolated: > IsolationLimit } && HasFailedOver(c, host);
 
     private static bool IsOfAReset(Comparison c, Harm harm)
     {

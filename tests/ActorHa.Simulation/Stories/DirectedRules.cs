@@ -150,8 +150,9 @@ public static class DirectedRules
         new("slots are swapped, and then a host is lost", w =>
         {
             w.Chassis.Swapped = true;
-            In(w, 50, () => A(w).Machine.PowerOff(fence: false));
-        }, 90),
+            // By then the next periodic check has run.
+            In(w, 150, () => A(w).Machine.PowerOff(fence: false));
+        }, 190),
         // A preemptible one must go where its host is the only one that is left.
         new("no memory for all, and nobody comes back", w => A(w).Machine.PowerOff(fence: false), 40, OneForTwo, Fate: Fate.Off),
         // Standby bars a host only while another can take the VM.

@@ -43,11 +43,15 @@ public static class WatchdogProtection
     {
         var h = s.Host(host);
         if (h.CanSleep.Length > 0) return $"it could resume from sleep with its VMs running: {h.CanSleep}";
-        if (s.Config.Hosts.GetValueOrDefault(host)?.Watchdog is not { } config) return "it has no watchdog";
+        // An armed host that is cut off has not read that its watchdog was taken out of the configuration.
+        var config = s.Config.Hosts.GetValueOrDefault(host)?.Watchdog;
+        if (config is null && h.Watchdog is null) return "it has no watchdog";
         if (HasFailed(h)) return $"its watchdog did not reset it in time in the last drill ({DrillCommand(host)})";
         if (h.WatchdogDrilled is not { Timer: var timer }) return $"its watchdog counts only after a drill ({DrillCommand(host)})";
-        if (timer.Identity == SoftwareIdentity && !config.ForceSoftdog) return "its watchdog is softdog, which cannot reset a hung kernel";
-        if (!IsConfigured(s, host, timer)) return $"its watchdog's device or timeout has changed since the drill ({DrillCommand(host)})";
+        if (timer.Identity == SoftwareIdentity && config is not { ForceSoftdog: true })
+            return "its watchdog is softdog, which cannot reset a hung kernel";
+        if (config is not null && !IsConfigured(s, host, timer))
+            return $"its watchdog's device or timeout has changed since the drill ({DrillCommand(host)})";
         var isSameMachine = h.Macs.Length == timer.Macs.Length && h.Macs.All(timer.Macs.Contains);
         return isSameMachine ? null : $"its machine has changed since the drill ({DrillCommand(host)})";
     }
