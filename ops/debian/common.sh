@@ -3,9 +3,10 @@
 etcd_unit=/etc/systemd/system/etcd.service
 # Exists while the mask of etcd.service is this package's.
 mask_record=/var/lib/actorha-package/etcd-masked
-# Written by "actorha watchdog setup": Proxmox VE's units that it has masked, and the driver's options.
+# Written by "actorha watchdog setup": Proxmox VE's units that it has masked, the driver's options, and that it has changed the boot files.
 watchdog_record=/var/lib/actorha-package/watchdog-units
 watchdog_options=/etc/modprobe.d/actorha-watchdog.conf
+watchdog_boot=/var/lib/actorha-package/watchdog-boot
 
 has_systemd() { [ -d /run/systemd/system ]; }
 

@@ -10,7 +10,7 @@ public interface IWatchdogDevice : IDisposable
     /// <exception cref="WatchdogException">There is no such device, or its facts cannot be read.</exception>
     WatchdogFacts Look();
 
-    /// <summary>Opens the device. <b>Starts or restarts the timer.</b></summary>
+    /// <summary>Opens the device. <b>Starts or restarts the timer</b>, unless the device has stayed open.</summary>
     /// <exception cref="WatchdogException">The device is held by another process, or is not a watchdog.</exception>
     WatchdogFacts Open();
 
@@ -50,6 +50,9 @@ public sealed record WatchdogFacts(string Identity, bool Nowayout, bool? MagicCl
 
     /// <summary>The device raises an alarm, and resets nothing.</summary>
     public bool IsAlarmOnly { get; init; }
+
+    /// <summary>The open device is known to stay open when this process ends, however it ends, so its end does not feed it.</summary>
+    public bool StaysOpen { get; init; }
 }
 
 /// <summary>The device is missing, refuses or fails.</summary>

@@ -19,7 +19,10 @@ namespace ActorHa.Agent.Composition;
 public static class ProductionDrivers
 {
     /// <summary>Creates the drivers, which contact nothing yet.</summary>
-    public static AgentDrivers Build(MemberSettings settings, ILoggerFactory logs)
+    public static AgentDrivers Build(MemberSettings settings, ILoggerFactory logs) => Build(settings, logs, null);
+
+    /// <summary>Creates the drivers, with a store that keeps the watchdog open.</summary>
+    public static AgentDrivers Build(MemberSettings settings, ILoggerFactory logs, DescriptorStore? store)
     {
         var own = new EtcdEndpoint(settings.Name, settings.Etcd.Endpoint);
         var tls = settings.Etcd.Tls is { } t ? new EtcdTls(t.CaFile, t.CertificateFile, t.KeyFile) : null;
@@ -53,7 +56,7 @@ public static class ProductionDrivers
                 await figures.DisposeAsync();
                 await members.DisposeAsync();
             },
-            settings.Role == MemberRole.Host ? w => new LinuxWatchdog(w.Device) : null)
+            settings.Role == MemberRole.Host ? w => new LinuxWatchdog(w.Device) { Store = store } : null)
         {
             Checkpoints = new EtcdCheckpointStore(members, settings.Cluster),
             Secrets = secrets,

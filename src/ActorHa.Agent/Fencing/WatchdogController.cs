@@ -113,6 +113,7 @@ public sealed class WatchdogController(
             Device = _path!,
             Identity = PlainText.Short(_facts.Identity),
             StopsAtReboot = _facts.StopsAtReboot,
+            StaysOpen = _facts.StaysOpen,
         };
         Set(_device!, o);
     }
@@ -192,11 +193,9 @@ public sealed class WatchdogController(
     }
 
     /// <summary>
-    /// The timeout to set on the device. A feed order carries the total time until the reset, which may span several expiries.
+    /// The timeout to set on the device. An order carries the total time until the reset, which may span several expiries.
     /// </summary>
-    private TimeSpan DeviceTime(WatchdogOrder o) => o.Mode == WatchdogMode.Feed
-        ? TimeSpan.FromSeconds(Math.Floor(o.Timeout.TotalSeconds / ExpiriesUntilReset(_facts!)))
-        : o.Timeout;
+    private TimeSpan DeviceTime(WatchdogOrder o) => TimeSpan.FromSeconds(Math.Floor(o.Timeout.TotalSeconds / ExpiriesUntilReset(_facts!)));
 
     /// <summary>
     /// How often the timer must expire before it resets the host. Intel's TCO timer only notes the first expiry: with 10 s it was seen to

@@ -7,6 +7,7 @@ using ActorHa.Drivers.Fencing.Watchdog;
 using ActorHa.Drivers.Hypervisors;
 using ActorHa.Ports;
 using ActorHa.Setup;
+using ActorHa.Setup.Watchdogs;
 
 namespace ActorHa.Cli.Recovery;
 
@@ -133,6 +134,7 @@ internal sealed class ForcedMemberRemoval(CommandContext call, SetupMachine mach
         {
             using var watchdog = new LinuxWatchdog(device);
             if (!watchdog.Look().Running) return;
+            StoredWatchdog.Close(call.Terminal.Host);
             watchdog.Open();
             if (!watchdog.Release()) machine.Print($"The watchdog {device} cannot be stopped: reboot this host before it is reset.");
         }

@@ -14,7 +14,10 @@ internal sealed class AdoptCommand(CommandContext call, SetupMachine machine)
     private const string Program = "/usr/bin/actorha", OldProgram = "/usr/local/bin/actorha";
 
     private static readonly string[] Units =
-        ["actorha-agent.service", "actorha-etcd.service", "actorha-storage.service", "actorha-evacuate.service", "actorha-update.service"];
+    [
+        "actorha-agent.service", "actorha-etcd.service", "actorha-storage.service", "actorha-evacuate.service", "actorha-update.service",
+        "actorha-watchdog.service",
+    ];
 
     private readonly SetupFiles _files = machine.Files;
     private readonly LocalMachine _host = call.Terminal.Host;

@@ -17,13 +17,17 @@ internal sealed class WatchdogCommands(CommandContext call, SetupMachine machine
             throw new BadRequestException(Terminal.Plain($"--driver: found {driver}, expected a kernel module, such as iTCO_wdt"));
         using var held = machine.Lock();
         if (_setup.Proxmox.WhyNeeded() is { } needed) throw new SetupException(needed);
-        machine.Print($"This loads {driver} with nowayout, now and at every boot: once its timer runs, only a reboot stops it.");
+        List<string> steps = [$"load {driver} with nowayout, now and at every boot: once its timer runs, only a reboot stops it"];
         if (_setup.Proxmox.StartsAtBoot)
-            machine.Print("It also masks watchdog-mux, pve-ha-lrm and pve-ha-crm, so Proxmox VE's HA no longer works on this host.");
+            steps.Add("mask watchdog-mux, pve-ha-lrm and pve-ha-crm, so that Proxmox VE's HA no longer works on this host");
+        PrintPlan([.. steps, .. _setup.Boot.Plan()]);
         if (!yes && !call.Terminal.Confirm("Set the watchdog up?")) return ExitCodes.Bad;
         var device = _setup.Apply(driver);
         if (_setup.StopsAtReboot)
-            machine.Print("Add watchdog.stop_on_reboot=0 to the kernel's command line, or a host that hangs in a reboot is not reset.");
+            machine.Print(_setup.Boot.KnowsBootLoader
+                ? "The kernel's command line changes at the next boot. The reset in the watchdog's drill is enough for that."
+                : $"This host's boot loader is not known: add {WatchdogBootFiles.Parameter} to the kernel's command line yourself, "
+                    + "or a host that hangs in a reboot is not reset.");
         if (device is null)
         {
             machine.Print("The watchdog is set up, but not usable yet: its timer or driver cannot be released while this host runs.");
@@ -50,6 +54,7 @@ internal sealed class WatchdogCommands(CommandContext call, SetupMachine machine
 
         await RefuseWhileUsedAsync();
         var wasTaken = _setup.Proxmox.IsTaken;
+        PrintPlan(["remove the options of the watchdog's driver", .. _setup.Boot.UndoPlan()]);
         var question = wasTaken ? "Give the watchdog back to Proxmox VE?" : "Stop loading the watchdog's driver with nowayout?";
         if (!yes && !call.Terminal.Confirm(question)) return ExitCodes.Bad;
         if (_setup.Release())
@@ -62,6 +67,12 @@ internal sealed class WatchdogCommands(CommandContext call, SetupMachine machine
         machine.Print($"The watchdog's settings are removed, but its driver is in use or has nowayout: reboot this host.{proxmox}");
         if (_setup.IsUnstoppable) machine.Print("Its timer is running, and resets this host within minutes if no agent feeds it.");
         return ExitCodes.NeedsAttention;
+    }
+
+    private void PrintPlan(IEnumerable<string> steps)
+    {
+        machine.Print("This will:");
+        foreach (var step in steps) machine.Print($"  - {step}");
     }
 
     /// <summary>A host whose configured watchdog is gone starts no VMs.</summary>

@@ -39,14 +39,15 @@ public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout,
         return [.. Directory.GetFileSystemEntries(root, "watchdog*").Order(StringComparer.Ordinal).Select(Of)];
     }
 
-    /// <summary>Whether systemd has this device open, which <c>RuntimeWatchdogSec</c> makes it do. Only one process can.</summary>
+    /// <summary>Whether systemd has this device open for itself, as with <c>RuntimeWatchdogSec</c>, and not for the agent.</summary>
     public static bool IsHeldBySystemd(LocalMachine host, string device)
     {
         try
         {
-            return Directory.GetFileSystemEntries(host.At("/proc/1/fd"))
+            var isOpen = Directory.GetFileSystemEntries(host.At("/proc/1/fd"))
                 .Select(descriptor => new FileInfo(descriptor).LinkTarget)
                 .Any(target => target == device || (target, device) is ("/dev/watchdog", First));
+            return isOpen && !StoredWatchdog.Exists(host);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -5,7 +5,7 @@ namespace ActorHa.Setup.Watchdogs;
 /// <summary>Prepares a host's hardware watchdog for the agent, and undoes that. It never opens the device.</summary>
 public sealed class WatchdogSetup(LocalMachine host)
 {
-    private const string Header = "# Written by actorha watchdog setup; actorha watchdog release removes it.\n";
+    internal const string Header = "# Written by actorha watchdog setup; actorha watchdog release removes it.\n";
 
     private static readonly string[] Unusable = ["softdog", "ipmi_watchdog", "mei_wdt"];
 
@@ -17,8 +17,11 @@ public sealed class WatchdogSetup(LocalMachine host)
     /// <summary>Takes the device from Proxmox VE, and gives it back.</summary>
     public ProxmoxWatchdog Proxmox { get; } = new(host);
 
+    /// <summary>The kernel's command line and the initramfs.</summary>
+    public WatchdogBootFiles Boot { get; } = new(host);
+
     /// <summary>Whether there is something to undo.</summary>
-    public bool IsSetUp => File.Exists(_options) || Proxmox.IsTaken;
+    public bool IsSetUp => File.Exists(_options) || Proxmox.IsTaken || Boot.AreChanged;
 
     /// <summary>Whether a timer runs that nothing can stop.</summary>
     public bool IsUnstoppable => Devices.Any(device => device.IsRunning && !device.CanStop);
@@ -46,7 +49,7 @@ public sealed class WatchdogSetup(LocalMachine host)
         return Hardware?.Module ?? (OurDriver is { } ours && !Unusable.Contains(ours) ? ours : null) ?? ofFirmware ?? ofChipset;
     }
 
-    /// <summary>Frees the device, and loads the driver with nowayout, now and before each start of the agent.</summary>
+    /// <summary>Frees the device, and loads the driver with nowayout, now and at every boot.</summary>
     /// <returns>The watchdog; null if it is usable only after a reboot.</returns>
     /// <exception cref="SetupException">The watchdog cannot be set up.</exception>
     public KernelWatchdog? Apply(string driver)
@@ -63,7 +66,9 @@ public sealed class WatchdogSetup(LocalMachine host)
         SetupFiles.WritePublic(_options, $"{Header}options {driver} {options}\n{blacklist}");
         SetupFiles.WritePublic(_dropIn, $"{Header}[Service]\nExecStartPre=-/sbin/modprobe {driver}\n");
         host.Run("systemctl", ["daemon-reload"]);
+        // First the masks: if the boot files fail, watchdog-mux must not get a timer with nowayout at the next boot.
         Proxmox.Take();
+        Boot.Apply();
         if (Proxmox.IsRunning) return null;
         if (Ready(driver) is { } ready) return ready;
         if (Devices.Any(device => device.IsRunning)) return null;
@@ -77,9 +82,11 @@ public sealed class WatchdogSetup(LocalMachine host)
 
     /// <summary>Undoes <see cref="Apply"/>, and nothing else.</summary>
     /// <returns>Whether that is complete without a reboot.</returns>
-    /// <exception cref="SetupException">systemctl has failed.</exception>
+    /// <exception cref="SetupException">A program has failed.</exception>
     public bool Release()
     {
+        Boot.MarkChanged();
+        StoredWatchdog.Close(host);
         // watchdog-mux must not get a timer with nowayout, with which every later stop of it would reset the host.
         if (OurDriver is { } driver && Proxmox.IsTaken && !Devices.Any(device => device.IsRunning)) host.Run("modprobe", ["-r", driver]);
         var isFree = Proxmox.IsRunning || Devices.All(device => device is { IsRunning: false, CanStop: true });
@@ -89,6 +96,7 @@ public sealed class WatchdogSetup(LocalMachine host)
         if (Directory.Exists(folder) && Directory.GetFileSystemEntries(folder).Length == 0) Directory.Delete(folder);
         host.Run("systemctl", ["daemon-reload"]);
         Proxmox.GiveBack(start: isFree);
+        Boot.Undo();
         return isComplete;
     }
 

@@ -69,13 +69,17 @@ public sealed class WatchdogControllerTests : IDisposable
         Assert.Empty(_device.Acts);
     }
 
-    /// <summary>Intel's TCO timer resets after twice its time: the others wait by that, and the device keeps what is configured.</summary>
-    [Fact]
-    public void A_timer_that_must_run_out_twice_promises_twice_its_time_also_after_a_restart()
+    /// <summary>Intel's TCO timer resets after twice its time, and an order names the time until the reset.</summary>
+    [Theory]
+    [InlineData(10, 5)]
+    [InlineData(11, 5)]
+    [InlineData(20, 10)]
+    public void A_timer_that_must_run_out_twice_is_set_to_half_also_after_a_restart(int ordered, int set)
     {
         _device.Facts = new("iTCO_wdt", true, true, false) { StopsAtReboot = true };
-        var report = Turn(WatchdogMode.Hold);
-        Assert.Equal((Sec(20), Sec(10), true), (report.Timeout, report.Set, report.StopsAtReboot));
+        _order = new(WatchdogMode.Hold, Config, Sec(ordered), new Instant(Sec(1000).Ticks), "a test says so");
+        var report = _hand.Step();
+        Assert.Equal((Sec(2 * set), Sec(set), true), (report.Timeout, report.Set, report.StopsAtReboot));
         // What was promised is what the next agent is given.
         using var next = new WatchdogController(
             _ => _device,
@@ -84,7 +88,16 @@ public sealed class WatchdogControllerTests : IDisposable
         _device.Dispose();
         _device.Acts.Clear();
         Assert.Equal(report, next.Step());
-        Assert.Equal(["open", "set 10"], _device.Acts);
+        Assert.Equal(["open", $"set {set}"], _device.Acts);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_report_says_whether_the_device_stays_open(bool staysOpen)
+    {
+        _device.OnOpen = () => _device.Facts = _device.Facts with { StaysOpen = staysOpen };
+        Assert.Equal(staysOpen, Turn(WatchdogMode.Hold).StaysOpen);
     }
 
     [Fact]

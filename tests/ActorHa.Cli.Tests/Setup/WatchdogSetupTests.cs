@@ -65,6 +65,23 @@ public sealed class WatchdogSetupTests
     }
 
     [Fact]
+    public void A_device_that_systemd_keeps_for_the_agent_is_no_obstacle_and_is_closed_by_the_release()
+    {
+        using var node = new SimulatedProxmoxNode().With("/proc/1/fd/0", "");
+        var stored = File.CreateSymbolicLink(node.Host.At("/proc/1/fd/9"), "/dev/watchdog0");
+        var host = node.Host with { OutputOf = (_, _) => "1\n", Run = RunProgram };
+        Assert.NotNull(new WatchdogSetup(host).Apply(Driver));
+        new WatchdogSetup(host).Release();
+        Assert.False(KernelWatchdog.IsHeldBySystemd(node.Host, KernelWatchdog.First));
+
+        string? RunProgram(string program, IReadOnlyList<string> arguments)
+        {
+            if (arguments is ["clean", "--what=fdstore", _]) stored.Delete();
+            return node.Host.Run(program, arguments);
+        }
+    }
+
+    [Fact]
     public void Without_its_file_system_it_is_not_known_that_HA_manages_nothing()
     {
         using var node = new SimulatedProxmoxNode();

@@ -14,6 +14,8 @@ public sealed class LinuxWatchdogTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorha-watchdog-");
     private readonly PlayedCalls _calls = new();
+    private readonly PlayedSystemd _systemd = new();
+    private DescriptorStore? _store;
 
     public void Dispose() => _folder.Delete(true);
 
@@ -28,7 +30,91 @@ public sealed class LinuxWatchdogTests : IDisposable
         File.WriteAllText(Path.Combine(Facts, "identity"), identity);
         File.WriteAllText(Path.Combine(Facts, "nowayout"), nowayout);
         File.WriteAllText(Path.Combine(Facts, "state"), state);
-        return new LinuxWatchdog(Device, Path.Combine(_folder.FullName, "sysfs"), _calls, Path.Combine(_folder.FullName, "stop_on_reboot"));
+        return new LinuxWatchdog(Device, Path.Combine(_folder.FullName, "sysfs"), _calls, Path.Combine(_folder.FullName, "stop_on_reboot"))
+        {
+            Store = _store,
+        };
+    }
+
+    [Theory]
+    [InlineData("Id=", "Id=", true)]
+    [InlineData("NFileDescriptorStore=1", "NFileDescriptorStore=0", false)]
+    [InlineData("Preserve=yes", "Preserve=restart", false)]
+    [InlineData("MainPID=", "MainPID=1", false)]
+    [InlineData("watchdog.service\nActiveState=active", "watchdog.service\nActiveState=inactive", false)]
+    public void The_device_stays_open_only_if_systemd_confirms_that_it_keeps_it(string usual, string found, bool staysOpen)
+    {
+        _systemd.Shown = _systemd.Shown!.Replace(usual, found, StringComparison.Ordinal);
+        _store = new(_systemd);
+        using var dog = Make();
+        Assert.Equal(staysOpen, dog.Open().StaysOpen);
+    }
+
+    [Fact]
+    public void A_stored_device_is_used_again_even_if_systemd_has_not_answered()
+    {
+        (_systemd.Shown, _store) = (null, new(_systemd));
+        using var dog = Make();
+        Assert.False(dog.Open().StaysOpen);
+        dog.Dispose();
+        File.Move(Device, $"{Device}.open");
+        dog.Open();
+        dog.Feed();
+        Assert.Equal("k", File.ReadAllText($"{Device}.open"));
+    }
+
+    [Theory]
+    [InlineData("", true, "k")]
+    [InlineData("1", false, "")]
+    public void An_inherited_descriptor_serves_its_own_device_and_is_not_fed_by_the_takeover(string suffix, bool staysOpen, string fed)
+    {
+        using var inherited = File.OpenHandle($"{Device}.open", FileMode.Create, FileAccess.Write, FileShare.ReadWrite);
+        _store = new(_systemd, Device + suffix, inherited);
+        using var dog = Make();
+        Assert.Equal(staysOpen, dog.Open().StaysOpen);
+        dog.Feed();
+        Assert.Equal(fed, File.ReadAllText($"{Device}.open"));
+        Assert.Empty(_systemd.Messages);
+    }
+
+    [Theory]
+    [InlineData("0\n", true, true)]
+    [InlineData("0\n", false, false)]
+    [InlineData("1\n", true, false)]
+    public void A_device_leaves_the_store_only_when_its_timer_is_stopped(string nowayout, bool isReachable, bool isReleased)
+    {
+        _store = new(_systemd);
+        using var dog = Make(nowayout);
+        dog.Open();
+        using var stored = _store.Find(Device)!;
+        _systemd.IsReachable = isReachable;
+        Assert.Equal(isReleased, dog.Release());
+        Assert.Equal(isReleased, stored.IsClosed);
+        Assert.Equal(isReleased, _systemd.Messages.Contains($"FDSTOREREMOVE=1\nFDNAME={Device}"));
+        Assert.Equal(isReleased ? "V" : "", File.ReadAllText(Device));
+    }
+
+    [Fact]
+    public void A_timer_that_stops_only_when_it_is_closed_is_not_stored()
+    {
+        (_calls.Options, _store) = (0, new(_systemd));
+        using var dog = Make(nowayout: "0\n");
+        Assert.False(dog.Open().StaysOpen);
+        Assert.Empty(_systemd.Messages);
+    }
+
+    [Fact]
+    public void No_child_gets_an_inherited_descriptor()
+    {
+        if (!OperatingSystem.IsLinux()) return;
+        using var pipe = new AnonymousPipeServerStream(PipeDirection.In, HandleInheritability.Inheritable);
+        using var end = pipe.ClientSafePipeHandle;
+        var number = (int)end.DangerousGetHandle();
+        Assert.True(ChildHasIt());
+        SystemdCalls.Adopt(number)!.SetHandleAsInvalid();
+        Assert.False(ChildHasIt());
+
+        bool ChildHasIt() => ActorHa.Hooks.LocalMachine.This.Run("test", ["-p", $"/proc/self/fd/{number}"]) is null;
     }
 
     [Fact]
@@ -172,6 +258,27 @@ public sealed class LinuxWatchdogTests : IDisposable
         Assert.Equal((0x8180u, "i6300ESB timer"), WatchdogCalls.Parse(info));
         Encoding.ASCII.GetBytes(new string('x', 32)).CopyTo(info, 8);
         Assert.Equal(new string('x', 32), WatchdogCalls.Parse(info).Identity);
+    }
+
+    /// <summary>Answers as systemd 257 does in ops/test-watchdog.</summary>
+    private sealed class PlayedSystemd : ISystemdCalls
+    {
+        public List<string> Messages { get; } = [];
+
+        public bool IsReachable { get; set; } = true;
+
+        public string? Shown { get; set; } =
+            $"MainPID={Environment.ProcessId}\nNFileDescriptorStore=1\nFileDescriptorStorePreserve=yes\n"
+            + "Id=actorha-agent.service\nActiveState=active\n\n"
+            + "MainPID=0\nNFileDescriptorStore=0\nFileDescriptorStorePreserve=restart\nId=actorha-watchdog.service\nActiveState=active\n";
+
+        public bool Notify(string message, SafeFileHandle? descriptor)
+        {
+            if (IsReachable) Messages.Add(message);
+            return IsReachable;
+        }
+
+        public Task<string?> ShowAsync(string[] arguments) => Task.FromResult(Shown);
     }
 
     private sealed class PlayedCalls : IWatchdogCalls

@@ -15,10 +15,13 @@ public sealed class LinuxWatchdog : IWatchdogDevice
     private static readonly byte[] KeepAlive = "k"u8.ToArray();
     private static readonly byte[] Magic = "V"u8.ToArray();
 
+    private static readonly TimeSpan StopWithin = TimeSpan.FromSeconds(1);
+
     private readonly string _device;
     private readonly string _facts;
     private readonly string _stopOnReboot;
     private readonly IWatchdogCalls _calls;
+    private SafeFileHandle? _descriptor;
     private FileStream? _open;
     private bool _mayStop;
 
@@ -30,6 +33,9 @@ public sealed class LinuxWatchdog : IWatchdogDevice
 
     internal LinuxWatchdog(string device, string sysfs, IWatchdogCalls calls, string stopOnReboot) =>
         (_device, _facts, _calls, _stopOnReboot) = (device, Path.Combine(sysfs, Path.GetFileName(device)), calls, stopOnReboot);
+
+    /// <summary>Keeps the open device beyond the end of this process; null = nothing does.</summary>
+    public DescriptorStore? Store { get; init; }
 
     /// <inheritdoc/>
     public WatchdogFacts Look()
@@ -43,9 +49,10 @@ public sealed class LinuxWatchdog : IWatchdogDevice
     {
         try
         {
-            // .NET opens files close-on-exec, which matters here: a child with a copy would feed the watchdog again when it exits. A stream
-            // is needed because the device cannot seek, and so refuses a write at an offset.
-            _open ??= new FileStream(_device, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+            // .NET opens files close-on-exec, which matters here: a child with a copy would feed the watchdog again when it exits.
+            _descriptor ??= Store?.Find(_device) ?? File.OpenHandle(_device, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+            // A stream is needed because the device cannot seek, and so refuses a write at an offset.
+            _open ??= new FileStream(new SafeFileHandle(_descriptor.DangerousGetHandle(), ownsHandle: false), FileAccess.Write, 0);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -56,7 +63,10 @@ public sealed class LinuxWatchdog : IWatchdogDevice
         var magic = (options & WatchdogCalls.MagicClose) != 0;
         var nowayout = Nowayout();
         _mayStop = magic && !nowayout;
-        return Completed(new(identity, nowayout, magic, Running: true), $"0x{options:x}");
+        // Any other timer stops only when it is closed, so in the store it would reset the host after the agent's end.
+        var runsWhenClosed = magic || nowayout;
+        var staysOpen = runsWhenClosed && Store is { } store && store.Keep(_device, _descriptor);
+        return Completed(new(identity, nowayout, magic, Running: true) { StaysOpen = staysOpen }, $"0x{options:x}");
     }
 
     /// <inheritdoc/>
@@ -80,19 +90,26 @@ public sealed class LinuxWatchdog : IWatchdogDevice
     {
         if (_open is null) return true;
         if (!_mayStop) return false;
+        var wasStored = IsStored;
+        if (wasStored && !Store!.Remove(_device)) return false;
         Write(Magic);
         Dispose();
+        // Until systemd has closed its copy too, the timer runs and the device cannot be opened again.
+        if (wasStored) SpinWait.SpinUntil(() => Fact("state") != "active", StopWithin);
         return true;
     }
 
     /// <summary>
-    /// Closes the device. Without <see cref="Release"/> the timer runs on; the kernel restarts it once more at the closing.
+    /// Closes the device, unless it is stored. Without <see cref="Release"/> the timer runs on, and a closing restarts it once more.
     /// </summary>
     public void Dispose()
     {
         _open?.Dispose();
-        _open = null;
+        if (!IsStored) _descriptor?.Dispose();
+        (_open, _descriptor) = (null, null);
     }
+
+    private bool IsStored => Store?.Find(_device) is not null;
 
     private FileStream Device => _open ?? throw new WatchdogException($"{_device} is not open");
 
