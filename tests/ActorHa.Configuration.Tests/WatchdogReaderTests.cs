@@ -23,6 +23,10 @@ public sealed class WatchdogReaderTests
     [InlineData("{ timeout = 19s }", "timeout: found takeover-within = 1m, timeout = 19s, quorum-timeout = 6s, expected takeover-within >= (quorum-timeout + 3 × timeout) + 1 % = 64s")]
     [InlineData("{ takeover-within = 36s }", "takeover-within: found takeover-within = 36s, timeout = 10s, quorum-timeout = 6s, expected takeover-within >= (quorum-timeout + 3 × timeout) + 1 % = 37s")]
     [InlineData("{ timeout = 9s }\ncluster.timers.quorum-timeout = 4s", "timeout: found timeout = 9s, quorum-timeout = 4s, expected quorum-timeout + timeout > 15200ms")]
+    [InlineData("{ feed-for = 5500ms }", "feed-for: found feed-for = 5500ms, expected at least quorum-timeout = 6s")]
+    [InlineData("{ feed-for = 11m }", "feed-for: found 11m, expected from 1s to 10m")]
+    [InlineData("{ feed-for = 65s }", "expected takeover-within >= (feed-for + 3 × timeout) + 1 % = 96s")]
+    [InlineData("{ feed-for = 7s, timeout = 8s }", "expected feed-for + timeout > 15200ms")]
     [InlineData("{ force-softdog = perhaps }", "force-softdog: found perhaps, expected yes or no")]
     [InlineData("{ timeuot = 10s }", "timeuot: found an unknown key, expected \"timeout\"")]
     [InlineData("= off", "watchdog: found off, expected an object { }")]
@@ -54,6 +58,15 @@ public sealed class WatchdogReaderTests
         var before = ClusterConfigReader.Parse(Site).Whole();
         var after = ClusterConfigReader.Parse(Site + Line + "{ nowayout = no }").Whole();
         Assert.Equal(["hosts.applejack.watchdog: none → /dev/watchdog0, 10s, without nowayout"], ConfigDiff.Between(before, after));
+    }
+
+    [Fact]
+    public void The_time_to_feed_is_a_new_key_that_shows_in_a_difference()
+    {
+        var read = ClusterConfigReader.Parse(Site + Line + "{ feed-for = 20s }");
+        Assert.Contains(new("cluster.hosts.applejack.watchdog.feed-for", new(0, 6, 0)), read.NewKeys);
+        var before = ClusterConfigReader.Parse(Site + Line + "{}").Whole();
+        Assert.EndsWith("fed for 20s without a majority", Assert.Single(ConfigDiff.Between(before, read.Whole())));
     }
 
     [Fact]

@@ -16,18 +16,27 @@ internal static class ConfigKeySetter
             Description = "A key below cluster, such as timers.suspect-after=1s; without a value, the default",
             Arity = ArgumentArity.OneOrMore,
         };
-        var set = new Command("set", "Change timers, policies or the accepted risks") { settings };
+        var set = new Command("set", "Change timers, policies, a watchdog's feed-for or the accepted risks") { settings };
         act(set, async (call, parsed) =>
         {
             var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
-            // Another key may shut a VM down, and config edit asks before that.
-            var sections = parsed.GetRequiredValue(settings).Select(setting => setting.Split('.', '=')[0].Trim());
-            if (sections.Any(section => section is not ("timers" or "policies" or "accepted-risks")))
-                throw new BadRequestException("only timers, policies and accepted-risks can be set: use actorha vm set, or config edit");
+            if (!parsed.GetRequiredValue(settings).All(setting => MayBeSet(setting, current.Config)))
+                throw new BadRequestException(
+                    "only timers, policies, accepted-risks, and feed-for and takeover-within of a configured watchdog can be set: "
+                    + "use actorha vm set, or config edit");
             return await ApplyAsync(current, parsed.GetRequiredValue(settings), ConfigEdits.SetKey);
         });
         return set;
     }
+
+    /// <summary>Another key may shut a VM down or add a watchdog, and <c>config edit</c> asks before that.</summary>
+    private static bool MayBeSet(string setting, Core.ClusterConfig config) => setting.Split('=')[0].Trim().Split('.') switch
+    {
+        ["timers" or "policies" or "accepted-risks", ..] => true,
+        ["hosts", var name, "watchdog", "feed-for" or "takeover-within"] =>
+            config.Hosts.Any(host => host.Key.Value == name && host.Value.Watchdog is not null),
+        _ => false,
+    };
 
     /// <summary>Applies each KEY=VALUE.</summary>
     /// <param name="current">The configuration.</param>

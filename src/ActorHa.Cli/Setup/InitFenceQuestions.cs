@@ -19,7 +19,7 @@ internal static class InitFenceQuestions
             throw new BadRequestException(Terminal.Plain($"--plug: found {stray}, expected HOST=PLUG with the name of a host"));
         if (kind is not ("none" or InitWatchdogQuestion.Alone)) AddDevices(draft, kind, options, answers);
         var hasWatchdog = InitWatchdogQuestion.IsWanted(kind, options, answers);
-        foreach (var host in draft.Hosts) host.HasWatchdog = hasWatchdog;
+        foreach (var host in draft.Hosts) host.Watchdog = hasWatchdog ? InitWatchdogQuestion.Usual : null;
     }
 
     private static void AddDevices(ClusterDraft draft, string kind, InitOptions options, InitAnswers answers)

@@ -41,12 +41,13 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         InitFenceQuestions.Add(draft, options, answers);
         if (!isProxmox) FindDomains(host, draft, report);
         if (options.NoVms) draft.Vms.Clear();
-        var text = new ClusterDraftPrinter("actorha init").PrintNew(draft, witness?.Name, memory);
-        if (choices.FurtherLinks(members).ToList() is [_, ..] links)
-        {
-            text += $"\n# {CorosyncLinks.Comment}\n{string.Join('\n', links)}\n";
-            choices.Notes.Add(CorosyncLinks.Advice);
-        }
+        var links = choices.FurtherLinks(members).ToList();
+        if (links.Count > 0) choices.Notes.Add(CorosyncLinks.Advice);
+        var linkLines = links.Count > 0 ? $"\n# {CorosyncLinks.Comment}\n{string.Join('\n', links)}\n" : "";
+        string Print() => new ClusterDraftPrinter("actorha init").PrintNew(draft, witness?.Name, memory) + linkLines;
+        foreach (var each in draft.Hosts.Where(each => each.Watchdog is not null))
+            each.Watchdog = NewSiteSettings.Fit(Generated(Print()), new(each.Name), each.Watchdog!);
+        var text = Print();
 
         const string share = "Give the witness the fence passwords";
         var hasChoice = witness is not null && draft.Devices.Count > 0;

@@ -8,17 +8,29 @@ internal static class InitWatchdogQuestion
     /// <summary>The kind of <c>--fence</c> for a watchdog alone.</summary>
     public const string Alone = "watchdog";
 
-    public const string Price =
-        "The price: a host with VMs that loses the quorum resets itself, and so does one whose agent stays down.";
-
-    /// <summary>How long a failover takes with the usual timeout of a watchdog.</summary>
-    private static string UsualTime(ClusterConfig config)
+    /// <summary>
+    /// A new host's watchdog before it is fitted to the network. Its limit allows for an Intel timer that cannot be set to half.
+    /// </summary>
+    public static readonly WatchdogConfig Usual = new("/dev/watchdog0", TimeSpan.FromSeconds(10), ForceSoftdog: false, NeedsNowayout: true)
     {
-        var (timers, timeout) = (config.Timers, TimeSpan.FromSeconds(10));
-        string After(TimeSpan reset) =>
-            $"{(timers.SuspectAfter - timers.Challenge + WatchdogTiming.Wait(timers.QuorumTimeout, reset)).TotalSeconds:0} s";
-        return $"{After(timeout)} ({After(timeout * 2)} with Intel's timer)";
-    }
+        TakeoverWithin = TimeSpan.FromSeconds(70),
+    };
+
+    private const string SmartPlugs =
+        "A smart plug for each host would prove it off within seconds, without a watchdog, as long as the plug itself has power.";
+
+    /// <summary>From a pulled cord to the start of the VMs, where systemd keeps the device open.</summary>
+    private static string FailoverTime(Timers timers, WatchdogConfig watchdog) =>
+        Seconds(timers.SuspectAfter - timers.Challenge + WatchdogTiming.Wait(watchdog.FeedTime(timers), watchdog.Timeout, staysOpen: true));
+
+    private static string OnOlderSystems(WatchdogConfig watchdog) => $"({Seconds(watchdog.Timeout)} more before Debian 13)";
+
+    private static string ResetTime(Timers timers, WatchdogConfig watchdog) => Seconds(watchdog.FeedTime(timers) + watchdog.Timeout);
+
+    private static string Price(string resetTime) =>
+        $"The price: a host with VMs resets itself after {resetTime} without a majority, or if its agent stays down.";
+
+    private static string Seconds(TimeSpan time) => $"{Math.Ceiling(time.TotalSeconds):0} s";
 
     /// <summary>Proposes it beside a BMC. It is never added unasked, because each host must be prepared for it.</summary>
     /// <exception cref="BadRequestException">The options contradict each other.</exception>
@@ -27,10 +39,12 @@ internal static class InitWatchdogQuestion
         var isBmc = kind is "redfish" or "ipmi";
         if (isBmc && options.Watchdog is null)
         {
-            var time = UsualTime(NewSiteSettings.ApplyTo(ClusterConfig.None));
+            var timers = NewSiteSettings.ApplyTo(ClusterConfig.None).Timers;
+            var oneLink = Usual with { FeedFor = NewSiteSettings.FeedForWithOneLink };
+            var time = $"{FailoverTime(timers, oneLink)}, or {FailoverTime(timers, Usual)} with a second link {OnOlderSystems(Usual)}";
             answers.Explain("A BMC fences a hung host in seconds, but is silent after a pulled cord.");
             answers.Explain($"With each host's hardware watchdog as well, its VMs then fail over after {time}.");
-            answers.Explain(Price);
+            answers.Explain(Price($"{ResetTime(timers, oneLink)} ({ResetTime(timers, Usual)} with a second link)"));
         }
 
         var given = options.Watchdog ?? (isBmc ? null : Word(kind == Alone));
@@ -44,12 +58,23 @@ internal static class InitWatchdogQuestion
     public static IEnumerable<string> Consequences(ClusterConfig config)
     {
         var hosts = config.Hosts.Values.ToList();
-        if (hosts.Exists(WatchdogProtection.IsAllOf))
-            yield return $"With a watchdog alone, a failover takes {UsualTime(config)} by default. "
-                + "It counts as reliable only after a drill.";
-        if (hosts.Exists(host => host.Watchdog is not null)) yield return $"Watchdogs are used. {Price}";
+        foreach (var line in config.Hosts.Keys.SelectMany(host => TimesOf(config, host)).Distinct()) yield return line;
         if (hosts.Exists(host => host.Watchdog is null && Bmcs.AreAllOf(config, host)))
             yield return "After a pulled cord a BMC is silent too, so the VMs wait for an operator. --watchdog yes would fail them over.";
+        if (hosts.Exists(host => WatchdogProtection.IsAllOf(host) || Bmcs.AreAllOf(config, host))) yield return SmartPlugs;
+    }
+
+    private static IEnumerable<string> TimesOf(ClusterConfig config, MemberName host)
+    {
+        if (config.Hosts[host].Watchdog is not { } watchdog) yield break;
+        var timers = config.Timers;
+        yield return $"After a drill, a failover by watchdog takes {FailoverTime(timers, watchdog)} {OnOlderSystems(watchdog)}.";
+        yield return Price(ResetTime(timers, watchdog));
+        var shortest = watchdog with { FeedFor = null };
+        var hasOneLink = NewSiteSettings.Fit(config, host, shortest).FeedFor is not null;
+        if (hasOneLink)
+            yield return "With a direct cable between the hosts, no outage of the switch would reset them, "
+                + $"and that failover would take {FailoverTime(timers, shortest)} (docs/network.md).";
     }
 
     /// <summary>The steps that are left for each host.</summary>
@@ -58,6 +83,9 @@ internal static class InitWatchdogQuestion
         var hosts = config.Hosts.Where(host => host.Value.Watchdog is not null).Select(host => host.Key).ToList();
         if (hosts.Count == 0) yield break;
         yield return $"Before actorha protect, run actorha watchdog setup on {string.Join(", ", hosts)}.";
-        yield return "After it, empty each host and test its watchdog: actorha fence drill HOST --watchdog";
+        var cord = config.Hosts.Values.Any(WatchdogProtection.IsAllOf) ? " --pull-cord" : "";
+        yield return "A watchdog counts only after a drill. After actorha protect, this drills those of all other members:";
+        yield return $"  actorha selftest --storage STORAGE --move-guests{cord}";
+        yield return "To drill one empty host instead: actorha fence drill HOST --watchdog";
     }
 }

@@ -12,6 +12,9 @@ public static class NewSiteKeys
     /// <summary>The accepted risk of a site whose fenced hosts are to stay off.</summary>
     public const string StayOff = "stay-off";
 
+    /// <summary>The accepted risk of a site that has chosen its own <c>feed-for</c>.</summary>
+    public const string WatchdogTimes = "watchdog-times";
+
     private static readonly NewSiteKey SuspectAfter = new(
         "timers.suspect-after",
         Units.Print(NewSiteSettings.SuspectAfter),
@@ -27,7 +30,7 @@ public static class NewSiteKeys
     /// <summary>What <c>init</c> and the imports write.</summary>
     public static IReadOnlyList<NewSiteKey> All => [SuspectAfter, PowerOn];
 
-    /// <summary>The keys in which an existing site is less patient, unless it has accepted that.</summary>
+    /// <summary>The keys in which an existing site is less patient or does not fit its network, unless it has accepted that.</summary>
     public static IEnumerable<NewSiteKey> MissingIn(ClusterConfig config)
     {
         if (config.Timers.SuspectAfter < NewSiteSettings.SuspectAfter && !config.AcceptedRisks.Contains(ShortTimers))
@@ -37,6 +40,31 @@ public static class NewSiteKeys
                 yield return SuspectAfter with { Key = "timers.agent-grace", Effect = "It may not be shorter than suspect-after." };
         }
         if (config.Policies.PowerOnAfterFence == PowerOnPolicy.StayOff && !config.AcceptedRisks.Contains(StayOff)) yield return PowerOn;
+        if (config.AcceptedRisks.Contains(WatchdogTimes)) yield break;
+        foreach (var key in config.Hosts.Keys.SelectMany(host => OfWatchdog(config, host))) yield return key;
+    }
+
+    private static IEnumerable<NewSiteKey> OfWatchdog(ClusterConfig config, MemberName host)
+    {
+        if (config.Hosts[host].Watchdog is not { } present) yield break;
+        var fitting = NewSiteSettings.Fit(config, host, present with { FeedFor = null });
+        var longerBy = fitting.FeedTime(config.Timers) - present.FeedTime(config.Timers);
+        var difference = $"{longerBy.Duration().TotalSeconds:0} s";
+        if (fitting.FeedFor is not { } feedFor)
+        {
+            var gain = $"The second link outlasts a restart of the switch, so a failover by watchdog can be {difference} sooner.";
+            var outlastsAStalledAgent = WatchdogReader.OutlastsAStalledAgent(fitting, config.Timers);
+            if (longerBy < TimeSpan.Zero && outlastsAStalledAgent) yield return Key("feed-for", Section.None, gain);
+            yield break;
+        }
+
+        if (longerBy <= TimeSpan.Zero) yield break;
+        var effect = $"A minute without the switch does not reset the host. A failover by watchdog takes {difference} longer.";
+        yield return Key("feed-for", Units.Print(feedFor), effect);
+        if (present.TakeoverWithin < fitting.TakeoverWithin)
+            yield return Key("takeover-within", Units.Print(fitting.TakeoverWithin), "It must allow for feed-for.");
+
+        NewSiteKey Key(string name, string value, string text) => new($"hosts.{host}.watchdog.{name}", value, text, WatchdogTimes);
     }
 }
 

@@ -124,6 +124,7 @@ public static class ConfigDiff
             h.Watchdog is { } w
                 ? $"{w.Device}, {Units.Print(w.Timeout)}{(w.ForceSoftdog ? ", softdog accepted" : "")}"
                     + $"{(w.NeedsNowayout ? "" : ", without nowayout")}"
+                    + (w.FeedFor is { } feedFor ? $", fed for {Units.Print(feedFor)} without a majority" : "")
                 : "none"),
     ];
 

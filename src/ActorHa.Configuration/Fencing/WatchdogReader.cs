@@ -4,11 +4,13 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Configuration;
 
-/// <summary>The watchdog of one host, and the inequalities that its timeout must keep.</summary>
+/// <summary>The watchdog of one host, and the inequalities that its times must keep.</summary>
 internal static partial class WatchdogReader
 {
     private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MinFeedFor = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxFeedFor = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan MaxTakeover = TimeSpan.FromHours(1);
 
     /// <param name="host">The host's object.</param>
@@ -23,26 +25,38 @@ internal static partial class WatchdogReader
         var config = new WatchdogConfig(device ?? "", timeout, section.Boolean("force-softdog"), section.Boolean("nowayout"))
         {
             TakeoverWithin = takeover,
+            FeedFor = section.Value("feed-for") is null ? null : section.Duration("feed-for", MinFeedFor, MaxFeedFor),
         };
-        if (section.IsBad("timeout")) return config;
+        if (section.IsBad("timeout") || section.IsBad("feed-for")) return config;
+        var feedTime = config.FeedTime(timers);
+        var feedKey = config.FeedFor is null ? "quorum-timeout" : "feed-for";
+        var foundFeed = $"{feedKey} = {Units.Print(feedTime)}";
+        if (feedTime < timers.QuorumTimeout)
+            section.Violate("feed-for", foundFeed, $"at least quorum-timeout = {Units.Print(timers.QuorumTimeout)}",
+                "a host that is still quorate must not stop feeding its watchdog");
         var found = $"timeout = {Units.Print(timeout)}";
         if (timeout.Ticks % TimeSpan.TicksPerSecond != 0)
             section.Violate("timeout", found, "whole seconds", "the kernel counts a watchdog's timeout in seconds");
         if (timeout <= WatchdogTiming.AgentRestart)
             section.Violate("timeout", found, $"more than {Units.Print(WatchdogTiming.AgentRestart)}",
                 "a restarted agent must resume feeding before the watchdog resets its host");
-        if (timers.QuorumTimeout + timeout <= WatchdogTiming.StuckMind + WatchdogTiming.AgentRestart)
-            section.Violate("timeout", $"{found}, quorum-timeout = {Units.Print(timers.QuorumTimeout)}",
-                $"quorum-timeout + timeout > {Units.Print(WatchdogTiming.StuckMind + WatchdogTiming.AgentRestart)}",
+        if (!OutlastsAStalledAgent(config, timers))
+            section.Violate("timeout", $"{found}, {foundFeed}",
+                $"{feedKey} + timeout > {Units.Print(WatchdogTiming.StuckMind + WatchdogTiming.AgentRestart)}",
                 "an agent whose decision loop stalls exits, and must have restarted before the watchdog resets its host");
-        var wait = WatchdogTiming.Wait(timers.QuorumTimeout, timeout);
+        var wait = WatchdogTiming.Wait(feedTime, timeout);
+        var tooLong = config.FeedFor is null ? "timeout" : "feed-for";
         if (!section.IsBad("takeover-within") && wait > takeover)
-            section.Violate(section.Sets("takeover-within") ? "takeover-within" : "timeout",
-                $"takeover-within = {Units.Print(takeover)}, {found}, quorum-timeout = {Units.Print(timers.QuorumTimeout)}",
-                $"takeover-within >= (quorum-timeout + 3 × timeout) + 1 % = {Math.Ceiling(wait.TotalSeconds):0}s",
+            section.Violate(section.Sets("takeover-within") ? "takeover-within" : tooLong,
+                $"takeover-within = {Units.Print(takeover)}, {found}, {foundFeed}",
+                $"takeover-within >= ({feedKey} + 3 × timeout) + 1 % = {Math.Ceiling(wait.TotalSeconds):0}s",
                 "this host's VMs may fail over only after its watchdog is certain to have reset it");
         return config;
     }
+
+    /// <summary>Whether an agent whose decision loop stalls has exited and restarted before the reset.</summary>
+    public static bool OutlastsAStalledAgent(WatchdogConfig config, Timers timers) =>
+        config.FeedTime(timers) + config.Timeout > WatchdogTiming.StuckMind + WatchdogTiming.AgentRestart;
 
     [GeneratedRegex("^/dev/watchdog[0-9]{1,3}$")]
     private static partial Regex DevicePath();

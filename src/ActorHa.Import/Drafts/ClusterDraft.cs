@@ -92,7 +92,8 @@ internal sealed record PlugDraft(string? Device, string? Plug);
 /// <param name="At">The position in the source file.</param>
 internal sealed record HostDraft(string Name, Origin At)
 {
-    public bool HasWatchdog { get; set; }
+    /// <summary>Null if the host does not use its watchdog.</summary>
+    public Core.WatchdogConfig? Watchdog { get; set; }
 
     /// <summary>The address at which other hosts reach this one; null if no source file has it.</summary>
     public IPAddress? Address { get; set; }

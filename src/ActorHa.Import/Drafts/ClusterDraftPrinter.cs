@@ -54,11 +54,7 @@ internal sealed class ClusterDraftPrinter(string source)
         Note("memory: the total available to VMs. fencing: how the host is powered off; without it, its VMs do not fail over.");
         foreach (var host in draft.Hosts)
             Line($"{host.Name} {{ memory = {Value(memory)}, fencing = [ {string.Join(", ", host.Fencing.Select(Level))} ] }}");
-        if (draft.Hosts.Exists(host => host.HasWatchdog))
-            Note("watchdog: resets a host with VMs that loses the quorum, so that they can fail over without a fence device.");
-        // Intel's timer must run out twice, which the default takeover-within does not allow for.
-        foreach (var host in draft.Hosts.Where(host => host.HasWatchdog))
-            Line($"{host.Name}.watchdog {{ device = \"/dev/watchdog0\", timeout = 10s, takeover-within = 70s }}");
+        PrintWatchdogs(draft.Hosts);
         Close();
         _text.Append('\n');
         PrintVms(draft);
@@ -82,6 +78,21 @@ internal sealed class ClusterDraftPrinter(string source)
             PrintVm(vm);
         }
         Close();
+    }
+
+    private void PrintWatchdogs(List<HostDraft> hosts)
+    {
+        if (hosts.Exists(host => host.Watchdog is not null))
+            Note("watchdog: resets a host with VMs that loses the quorum, so that they can fail over without a fence device.");
+        if (hosts.Exists(host => host.Watchdog?.FeedFor is not null))
+            Note("feed-for: outlasts a restart of the only switch. With a second link, actorha doctor offers a faster failover.");
+        foreach (var host in hosts)
+        {
+            if (host.Watchdog is not { } watchdog) continue;
+            var feedFor = watchdog.FeedFor is { } time ? $", feed-for = {Units.Print(time)}" : "";
+            var times = $"timeout = {Units.Print(watchdog.Timeout)}{feedFor}, takeover-within = {Units.Print(watchdog.TakeoverWithin)}";
+            Line($"{host.Name}.watchdog {{ device = {Value(watchdog.Device)}, {times} }}");
+        }
     }
 
     private void PrintSettings()

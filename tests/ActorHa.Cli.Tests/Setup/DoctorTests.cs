@@ -186,6 +186,33 @@ public sealed class DoctorTests : IDisposable
         Assert.Equal(proposed, command?["  actorha config set ".Length..]);
     }
 
+    [Theory]
+    [InlineData("{}", false, 65.0)]
+    [InlineData("{}", true, null)]
+    [InlineData("{ feed-for = 65s, takeover-within = 127s }", true, null)]
+    [InlineData("{ feed-for = 90s, takeover-within = 127s }", false, 90.0)]
+    [InlineData("{ feed-for = 20s, timeout = 6s }", true, 20.0)]
+    [InlineData("{}, accepted-risks = [watchdog-times]", false, null)]
+    public async Task The_offered_command_fits_a_watchdog_to_the_links(string watchdog, bool hasSecondLink, double? feedFor)
+    {
+        var link = hasSecondLink ? ", links.direct { applejack = 198.51.100.1, rainbowdash = 198.51.100.2 }" : "";
+        var keys = $"hosts.applejack.watchdog {watchdog}{link}";
+        var offered = (await NotesAsync(keys, Drilled)).Split('\n').First(line => line.Contains("config set", StringComparison.Ordinal));
+
+        await using var agent = await FakeAgent.StartAsync();
+        agent.Answers["GET /config"] = new ConfigDto(7, "", $"{Config}\ncluster {{ {keys} }}");
+        agent.Answers["GET /status"] = Drilled;
+        agent.Answers[$"POST {ApiContract.ConfigApply}"] = new CommandResult(true, "applied");
+        var (code, _, error) = await Run.Plain(agent, [.. offered.Trim().Split(' ').Skip(1)]);
+        Assert.True(code == ExitCodes.Ok, error);
+        var body = agent.Heard.Last(heard => heard.Request == $"POST {ApiContract.ConfigApply}").Body;
+        var applied = System.Text.Json.JsonSerializer.Deserialize<ApplyConfigCommand>(body, ApiContract.Json)!;
+        var config = ClusterConfigReader.Parse(applied.Text).Whole();
+        Assert.Equal(feedFor, config.Hosts[new("applejack")].Watchdog!.FeedFor?.TotalSeconds);
+        Assert.Empty(NewSiteKeys.MissingIn(config));
+        Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "config", "set", "hosts.rainbowdash.watchdog.feed-for=20s")).Code);
+    }
+
     [Fact]
     public async Task A_silence_that_would_have_fenced_a_host_is_named_and_no_shorter_timer_is_proposed()
     {

@@ -61,18 +61,33 @@ public sealed class InitPlanTests : IDisposable
     {
         var plan = Make(Bmcs with { Name = "office", Memory = "8G" }, typed: $"{answer}\n");
         Assert.All(plan.Config.Hosts.Values, host => Assert.Equal((1, isUsed), (host.Fencing.Length, host.Watchdog is not null)));
-        Assert.Contains("after 46 s (76 s with Intel's timer)", _asked.ToString());
-        Assert.Contains("a host with VMs that loses the quorum resets itself", _asked.ToString());
+        Assert.Contains("after 96 s, or 36 s with a second link (10 s more before Debian 13)", _asked.ToString());
+        Assert.Contains("a host with VMs resets itself after 75 s (16 s with a second link)", _asked.ToString());
     }
 
     [Fact]
     public void Without_questions_a_BMC_gets_a_watchdog_only_on_request_and_the_consequence_is_said()
     {
-        Assert.Contains("the VMs wait for an operator", Assert.Single(InitWatchdogQuestion.Consequences(Make(Bmcs).Config)));
+        Assert.Matches("the VMs wait for an operator.*A smart plug", string.Concat(InitWatchdogQuestion.Consequences(Make(Bmcs).Config)));
         var both = Make(Bmcs with { Watchdog = "yes" }).Config;
-        Assert.Contains("resets itself", Assert.Single(InitWatchdogQuestion.Consequences(both)));
+        Assert.Contains("resets itself", string.Concat(InitWatchdogQuestion.Consequences(both)));
+        Assert.Contains("actorha selftest", string.Concat(InitWatchdogQuestion.NextSteps(both)));
         Assert.Contains("actorha watchdog setup on a, b", InitWatchdogQuestion.NextSteps(both).First());
         Assert.Empty(InitWatchdogQuestion.Consequences(Make(Chassis).Config));
+    }
+
+    [Theory]
+    [InlineData("", "", 65.0, "takes 96 s")]
+    [InlineData(" 198.51.100.1", " 198.51.100.2", null, "takes 36 s")]
+    public void The_times_of_the_watchdogs_fit_the_links(string ofAsh, string ofElm, double? feedFor, string time)
+    {
+        WithNodes($"ash 192.0.2.11{ofAsh}", $"elm 192.0.2.12{ofElm}");
+        var config = Make(new InitOptions { Witness = "witness=192.0.2.13", Fence = "watchdog" }).Config;
+        Assert.All(config.Hosts.Values, host => Assert.Equal(feedFor, host.Watchdog!.FeedFor?.TotalSeconds));
+        Assert.Empty(Configuration.NewSiteKeys.MissingIn(config));
+        var said = string.Concat(InitWatchdogQuestion.Consequences(config));
+        Assert.Contains(time, said);
+        Assert.Equal(feedFor is not null, said.Contains("With a direct cable", StringComparison.Ordinal));
     }
 
     [Fact]
