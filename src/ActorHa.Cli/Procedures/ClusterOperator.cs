@@ -82,7 +82,10 @@ internal sealed class ClusterOperator(CommandContext call)
     }
 
     /// <summary>Waits until the site could lose any one host.</summary>
-    public Task<StatusDto> WaitUntilReadyAsync(TimeSpan timeout) => WaitAsync(timeout, WhyNotReadyAsync);
+    /// <param name="timeout">The longest wait.</param>
+    /// <param name="undrilled">Hosts whose guests need not be able to fail over yet, because their watchdog awaits its drill.</param>
+    public Task<StatusDto> WaitUntilReadyAsync(TimeSpan timeout, params IReadOnlyList<string> undrilled) =>
+        WaitAsync(timeout, status => WhyNotReadyAsync(status, undrilled));
 
     /// <summary>Switches a host on. Just after a failover that is refused, until the hypervisor has moved its definitions.</summary>
     public async Task PowerOnAsync(string host)
@@ -116,15 +119,19 @@ internal sealed class ClusterOperator(CommandContext call)
 
     public static bool IsOnItsWay(VmDto vm) => vm is { Move: not null } or { State: VmState.Assigned or VmState.Starting };
 
-    private async Task<string?> WhyNotReadyAsync(StatusDto status)
+    private async Task<string?> WhyNotReadyAsync(StatusDto status, IReadOnlyList<string> undrilled)
     {
-        if (status.WhyUnhealthy() is { } unhealthy) return unhealthy;
+        MemberDto AsDrilled(MemberDto member) => undrilled.Contains(member.Name) && member.Protection is { Watchdog.IsOnlyFence: true }
+            ? member with { Protection = member.Protection with { Ready = true } }
+            : member;
+        var afterDrills = status with { Members = [.. status.Members.Select(AsDrilled)] };
+        if (afterDrills.WhyUnhealthy() is { } unhealthy) return unhealthy;
         if (status.Members.FirstOrDefault(member => member.Verdict != "alive") is { } away) return $"{away.Name} is {away.Verdict}";
         if (status.Members.FirstOrDefault(member => member.Leaving) is { } leaving) return $"{leaving.Name} is being shut down";
         if (status.Vms.FirstOrDefault(vm => vm is { Wanted: true, Replication.Problem: not null }) is { } behind)
             return $"{behind.Name}: {behind.Replication!.Problem}";
         var forecast = await GetAsync<ForecastDto>(ApiContract.Forecast);
-        if (forecast.Hosts.FirstOrDefault(host => host.Stranded > 0) is { } host)
+        if (forecast.Hosts.FirstOrDefault(host => host.Stranded > 0 && !undrilled.Contains(host.Host)) is { } host)
             return $"if {host.Host} died, {host.Summary} (see actorha forecast)";
         var site = await GetAsync<SiteDto>(ApiContract.Site);
         return site.Members.FirstOrDefault(member => member.Word is null) is { } silent ? $"{silent.Name}: {silent.WhyNot}" : null;

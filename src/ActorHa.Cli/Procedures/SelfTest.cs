@@ -1,9 +1,12 @@
+using ActorHa.Cli.Commands;
 using ActorHa.Ports.Api;
 using static ActorHa.Cli.Procedures.ClusterOperator;
 
 namespace ActorHa.Cli.Procedures;
 
-/// <summary>The steps of <c>actorha selftest</c>. Each ends with the guest's first write, and with a check of all earlier ones.</summary>
+/// <summary>
+/// The steps of <c>actorha selftest</c>. Each but a drill ends with the guest's first write, and with a check of all earlier ones.
+/// </summary>
 internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfTestResults results)
 {
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromMinutes(10), PersonTimeout = TimeSpan.FromMinutes(20);
@@ -20,6 +23,8 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
     /// <exception cref="ProcedureException">A step has failed.</exception>
     public async Task RunAsync()
     {
+        // The drills come first, because the other steps need a site that could lose any host.
+        foreach (var target in plan.Targets.Where(target => plan.Undrilled.Contains(target.Host))) await DrillWatchdogAsync(target);
         await StartAsync();
         await MoveAsync(Hosts(await cluster.StatusAsync()).First(host => host != _host));
         await KillAsync();
@@ -30,6 +35,23 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
             if (plan.PullsCord) await PullCordAsync(target.Host);
             foreach (var move in target.Moves) await cluster.MoveAsync(move.Vm, target.Host, mayRestart: false);
         }
+    }
+
+    private async Task DrillWatchdogAsync(SelfTestTarget target)
+    {
+        var host = target.Host;
+        var step = Begin("watchdog drill of", host);
+        foreach (var move in target.Moves) await cluster.MoveAsync(move.Vm, move.Target!, mayRestart: false);
+        await cluster.WaitUntilReadyAsync(StepTimeout, plan.Undrilled);
+
+        // The drill is not forced, so the cluster refuses it if any guest has come to the host meanwhile.
+        var order = new FenceDrillCommand(host, cluster.Call.Terminal.Operator);
+        if (await FenceDrillCommands.RunAsync(cluster.Call, ApiContract.WatchdogDrill, order) != ExitCodes.Ok)
+            throw new ProcedureException($"the watchdog of {host} has not passed its drill (actorha alarm watchdog)");
+        await cluster.WaitAsync(StepTimeout, status => Member(status, host).Protection?.Watchdog?.WhyNot);
+        await cluster.WaitUntilReadyAsync(BootTimeout, plan.Undrilled);
+        foreach (var move in target.Moves) await cluster.MoveAsync(move.Vm, host, mayRestart: false);
+        step.HasPassed = true;
     }
 
     private async Task StartAsync()
@@ -95,7 +117,7 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         HashSet<string> advised = [];
         cluster.Print($"Pull all power cords of {target} now, and of no other machine.");
         _host = await _guest.WaitForWriteAsync(PersonTimeout, (host, record) => host != target && record.Boot != boot, Inspect);
-        await FinishAsync(step, _guest.LastOutage);
+        await FinishAsync(step, _guest.SinceWriteOn(target));
         cluster.Print($"Plug {target} in again and switch it on, by its button or with actorha power on {target}.");
         await cluster.WaitUntilReadyAsync(BootTimeout);
 
@@ -136,5 +158,6 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         step.Writes = await _guest.CheckAsync(_host);
         if (step.Writes is { Doubled: > 0 }) throw new ProcedureException("two processes have written to the guest's disk");
         if (step.Writes is { Lost: > 0 }) throw new ProcedureException($"writes were lost: is {plan.Storage} really shared?");
+        step.HasPassed = true;
     }
 }

@@ -12,17 +12,23 @@ internal sealed record SelfTestTarget(string Host, bool HasDevice, IReadOnlyList
 /// <summary>The self-test as the operator confirms it. The plan is saved until the clean-up is complete.</summary>
 internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget> Targets, bool PullsCord)
 {
+    /// <summary>The targets whose watchdog does not count yet, and is drilled first.</summary>
+    public IReadOnlyList<string> Undrilled { get; init; } = [];
+
     /// <summary>Plans the test without changing anything.</summary>
     /// <exception cref="ProcedureException">The test would be unsafe, or the site is not healthy.</exception>
     public static async Task<SelfTestPlan> MakeAsync(ClusterOperator cluster, string storage, string? only, bool moves, bool pullsCord)
     {
-        if (Vm(await cluster.StatusAsync(), TestGuest.Name) is not null)
+        var status = await cluster.StatusAsync();
+        if (Vm(status, TestGuest.Name) is not null)
             throw new ProcedureException($"{TestGuest.Name} exists already: if no test is running, add --clean-up");
-        var status = await cluster.WaitUntilReadyAsync(TimeSpan.Zero);
+        var hosts = Hosts(status).FindAll(host => host != status.Member && host == (only ?? host));
+        var undrilled = hosts.FindAll(host => Member(status, host).Protection?.Watchdog?.WhyNot is not null);
+        status = await cluster.WaitUntilReadyAsync(TimeSpan.Zero, undrilled);
         var site = await cluster.GetAsync<SiteDto>(ApiContract.Site);
         if (only is not null && !Hosts(status).Contains(only)) throw new ProcedureException($"there is no host {only}");
         List<SelfTestTarget> targets = [];
-        foreach (var host in Hosts(status).Where(host => host != status.Member && host == (only ?? host)))
+        foreach (var host in hosts)
         {
             var live = moves ? (await cluster.PlanAsync(host)).Where(vm => vm is { Target: not null, Restarts: false }).ToList() : [];
             if (SelfTestGuards.WhyNotCut(status, site, host, live.Select(vm => vm.Vm)) is { } why) throw new ProcedureException(why);
@@ -31,11 +37,13 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
             targets.Add(new(host, hasDevice, live));
         }
         if (targets.Count == 0) throw new ProcedureException("the test cannot cut this machine's power: type it on another member");
-        return new(storage, targets, pullsCord);
+        return new(storage, targets, pullsCord) { Undrilled = undrilled };
     }
 
     public IEnumerable<string> Describe()
     {
+        foreach (var host in Undrilled)
+            yield return $"First the watchdog of {host} is drilled: it RESETS that host, while no guest is there.";
         yield return $"The test creates the guest {TestGuest.Name} on {Storage}, moves it, and kills it. Then:";
         foreach (var (host, hasDevice, moves) in Targets)
         {

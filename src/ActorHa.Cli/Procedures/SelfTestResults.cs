@@ -15,6 +15,8 @@ internal sealed class SelfTestStep
     public double? ForecastSeconds { get; set; }
 
     public SelfTestWriteCheck? Writes { get; set; }
+
+    public bool HasPassed { get; set; }
 }
 
 /// <summary>The self-test's table, for the terminal and for a report.</summary>
@@ -56,7 +58,7 @@ internal sealed class SelfTestResults
             Time(step.ForecastSeconds),
             step.Writes is null ? "-" : $"{step.Writes.Value.Lost}",
             step.Writes is null ? "-" : $"{step.Writes.Value.Doubled}",
-            step.Writes is { Lost: 0, Doubled: 0 } ? "passed" : Outcome,
+            step.HasPassed ? "passed" : Outcome,
         }),
     ];
 }

@@ -17,13 +17,15 @@ internal sealed class TestGuest(ClusterOperator cluster, string storage)
     /// <summary>For each boot, the highest number that was seen.</summary>
     private readonly Dictionary<long, long> _completed = [];
 
+    private readonly Dictionary<string, long> _lastSeenAt = [];
+
     /// <summary>The newest record that was seen.</summary>
     public TestRecordDto Last { get; private set; } = new(0, 0, 0);
 
-    /// <summary>The time between the last write that was seen of the previous boot, and the first one of this boot.</summary>
-    public TimeSpan LastOutage { get; private set; }
-
-    private long LastSeenAt { get; set; }
+    /// <summary>
+    /// The time since this host last showed a new write. The next host may find later writes of the same boot, but only after the outage.
+    /// </summary>
+    public TimeSpan SinceWriteOn(string host) => _clock.GetElapsedTime(_lastSeenAt[host]);
 
     public Task<SelfTestAnswerDto> AskAsync(string host, SelfTestAction action, string? target = null, int from = 0) =>
         cluster.Call.Agent.RequestAsync<SelfTestRequest, SelfTestAnswerDto>(
@@ -55,7 +57,7 @@ internal sealed class TestGuest(ClusterOperator cluster, string storage)
             {
                 reads.Remove(reader);
                 if (!read.IsCompletedSuccessfully) reason = read.Exception?.InnerException?.Message ?? reason;
-                else if (Note(read.Result.Records) && fits(reader, Last)) return reader;
+                else if (Note(reader, read.Result.Records) && fits(reader, Last)) return reader;
             }
         }
         throw new ProcedureException($"the guest's next write was not seen within {timeout.TotalMinutes:0} min: {reason}");
@@ -66,12 +68,12 @@ internal sealed class TestGuest(ClusterOperator cluster, string storage)
     {
         var disk = await ReadAsync(host, 1);
         var check = SelfTestWriteCheck.Of(_completed, disk);
-        Note(disk);
+        Note(host, disk);
         return check;
     }
 
     /// <summary>Reads what was written since the last look, so that a loss of it would be noticed.</summary>
-    public async Task CatchUpAsync(string host) => Note(await ReadAsync(host, Last.Sector + 1));
+    public async Task CatchUpAsync(string host) => Note(host, await ReadAsync(host, Last.Sector + 1));
 
     private async Task<List<TestRecordDto>> ReadAsync(string host, int from)
     {
@@ -87,15 +89,15 @@ internal sealed class TestGuest(ClusterOperator cluster, string storage)
     }
 
     /// <summary>Whether any of these records is new.</summary>
-    private bool Note(IEnumerable<TestRecordDto> records)
+    private bool Note(string host, IEnumerable<TestRecordDto> records)
     {
-        var (before, seenBefore) = (Last, LastSeenAt);
+        var before = Last;
         foreach (var record in records.Where(record => record.Number > _completed.GetValueOrDefault(record.Boot)))
         {
             _completed[record.Boot] = record.Number;
-            (Last, LastSeenAt) = (record, _clock.GetTimestamp());
+            Last = record;
+            _lastSeenAt[host] = _clock.GetTimestamp();
         }
-        if (Last.Boot != before.Boot) LastOutage = _clock.GetElapsedTime(seenBefore);
         return Last != before;
     }
 }

@@ -23,6 +23,7 @@ internal sealed class ScriptedSite : IAsyncDisposable
         Get(ApiContract.StandbyPlan, query => new StandbyPlanDto([.. Vms.Values.Where(vm => vm.Host == query["host"]).Select(Plan)]));
         Post<VmCommand>(ApiContract.Vm, Move);
         Post<StandbyCommand>(ApiContract.Standby, Standby);
+        Post<FenceDrillCommand>(ApiContract.WatchdogDrill, drill => Did($"refuse drill {drill.Host}") with { Accepted = false });
         Post<UpdateRequest>(ApiContract.HostUpdate, Update);
         Post<SelfTestRequest>(ApiContract.SelfTest, request =>
         {

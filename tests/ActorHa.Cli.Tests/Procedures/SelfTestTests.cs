@@ -39,6 +39,34 @@ public sealed class SelfTestTests
         Assert.Contains(answer, (await site.RunAsync(Test)).Error);
     }
 
+    [Theory]
+    [InlineData("rainbowdash", "no drill", true, Allowed)]
+    [InlineData("rainbowdash", null, false, Allowed)]
+    [InlineData("applejack", "no drill", false, "no drill")]
+    public async Task An_undrilled_watchdog_is_no_obstacle_if_the_test_drills_it(string host, string? whyNot, bool drills, string answer)
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        site.Members[host] = site.Members[host] with { Protection = WatchdogAlone(whyNot) };
+        var (_, plan, error) = await site.RunAsync($"{Test} --move-guests --pull-cord");
+        Assert.Contains(answer, error);
+        Assert.Equal(drills, plan.Contains($"the watchdog of {host} is drilled", StringComparison.Ordinal));
+        Assert.Empty(site.Acts);
+    }
+
+    [Fact]
+    public async Task A_drill_that_does_not_pass_ends_the_test_and_the_guests_return()
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        site.Members["rainbowdash"] = site.Members["rainbowdash"] with { Protection = WatchdogAlone("no drill") };
+        var (code, printed, _) = await site.RunAsync($"{Test} --move-guests --pull-cord --yes");
+        Assert.Equal(ExitCodes.Refused, code);
+        Assert.Matches("watchdog drill of rainbowdash .* FAILED", printed);
+        Assert.Equal(["move blogs applejack", "refuse drill rainbowdash", "Delete", "Delete", "move blogs rainbowdash"], site.Acts);
+    }
+
+    private static ProtectionDto WatchdogAlone(string? whyNot) =>
+        new(whyNot is null, whyNot ?? "", 0) { Watchdog = new(IsOnlyFence: true, "/dev/watchdog0", 36, whyNot, Drill: null) };
+
     /// <summary>A record is a letter for its boot and its number. Three writes of boot a were seen before the disk is read.</summary>
     [Theory]
     [InlineData("a1 a2 a3 a4 b1 b2", 0, 0)]
