@@ -33,6 +33,8 @@ internal sealed class ForcedMemberRemoval(CommandContext call, SetupMachine mach
 
         var isHost = settings.Role == MemberRole.Host;
         var state = isHost ? await ReadStateAsync(settings) : ClusterState.Empty;
+        if (isHost && RunningWatchdogCheck.WhyNotLeave(call.Terminal.Host, state, settings.Name, areOthersOff) is { } why)
+            throw new SetupException(why);
         if (areOthersOff) await others.RequireNoneOnAsync(state.Config);
         PrintPlan(settings, isHost);
 
@@ -76,7 +78,7 @@ internal sealed class ForcedMemberRemoval(CommandContext call, SetupMachine mach
             $"If the others return as a majority, they will start their own guests, fence {self}, and then start its guests too.");
         machine.Print(areOthersOff
             ? "Guests get their autostart back here, so never boot another host with its old installation: they would run twice."
-            : "Autostart stays off, and an armed watchdog still resets this host. Start no guest by hand while another host may run it. "
+            : "Autostart stays off. Start no guest by hand while another host may run it. "
                 + "If all other hosts are disconnected from power, add --others-are-off.");
     }
 

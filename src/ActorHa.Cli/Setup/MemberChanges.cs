@@ -246,7 +246,7 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
         var state = call.Terminal.Host.At($"/sys/class/watchdog/{Path.GetFileName(device)}/state");
         if (device is not null && File.Exists(state) && File.ReadAllText(state).Trim() == "active")
             throw new SetupException(
-                $"the watchdog {device} is still armed: with nowayout, reboot this host while it has no managed VMs");
+                $"the watchdog {device} still runs, and would reset this host: move or stop its guests, reboot it, and repeat this");
     }
 
     /// <summary>etcd refuses for a few seconds after another change, and a member that removes itself may not get to answer.</summary>
