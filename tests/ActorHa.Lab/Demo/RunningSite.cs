@@ -42,8 +42,11 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         if (!await running.IsConfiguredAsync())
         {
             var (text, hasPlugs) = (await File.ReadAllTextAsync(paths.ClusterConf), new Devices.LabDevices(site, paths).AreSmartPlugs);
-            if (hasPlugs) await running.DrillAsync(site, text, progress);
-            var configuration = new ApplyConfigCommand(text, hasPlugs ? 1 : 0, "lab");
+            var needsDrills = hasPlugs || site.DrilledWatchdogs.Count > 0;
+            if (needsDrills) await running.ConfigureWithoutVmsAsync(site, text);
+            if (hasPlugs) await running.DrillPlugsAsync(site, progress);
+            foreach (var host in site.DrilledWatchdogs) progress(await running.DrillWatchdogAsync(host));
+            var configuration = new ApplyConfigCommand(text, needsDrills ? 1 : 0, "lab");
             var answer = await running.PostAsync(configurer, ApiContract.ConfigApply, configuration);
             // Who has built the site may have applied one already, at another member and a moment ago.
             var isConfigured = answer.Accepted || await running.IsConfiguredAsync();
@@ -54,13 +57,43 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         return running;
     }
 
-    /// <summary>Applies the configuration without its VMs, and drills each host.</summary>
-    private async Task DrillAsync(SiteDescription site, string configuration, Action<string> progress)
+    /// <summary>Drills the watchdog of an empty host, and returns the result's text.</summary>
+    /// <exception cref="LabException">It has not passed.</exception>
+    private async Task<string> DrillWatchdogAsync(string host)
+    {
+        var before = (await StatusAsync(Third))!.Index;
+        var order = new FenceDrillCommand(host, "lab");
+        await HoldBootForDrillAsync(host, () => AwaitAsync(
+            $"a drill of {host} to begin", async () => (await PostAsync(Third, ApiContract.WatchdogDrill, order)).Accepted, SetupLimit));
+        HistoryEntryDto? end = null;
+        async Task<bool> HasEndedAsync() => (end = (await HistoryAsync(Third, before)).LastOrDefault(e => e.Drill?.Host == host)) != null;
+        await AwaitAsync($"the drill of {host} to end", HasEndedAsync, SetupLimit);
+        return end!.Drill!.Grade == "good" ? end.Because : throw new LabException(end.Because);
+    }
+
+    /// <summary>Begins a watchdog drill, and keeps the host down until its reset is timed, as the firmware of a real one does.</summary>
+    public async Task HoldBootForDrillAsync(string host, Func<Task> begin)
+    {
+        var before = (await StatusAsync(Third))!.Index;
+        var hold = LabWatchdog.HoldOf(paths.Home(host));
+        await File.WriteAllTextAsync(hold, "");
+        await begin();
+        async Task<bool> IsTimedAsync() =>
+            (await HistoryAsync(Third, before)).Any(entry => entry.Command is "watchdog-timed" or "watchdog-drill-ended");
+        await AwaitAsync($"the reset of {host} to be timed", IsTimedAsync, SetupLimit);
+        File.Delete(hold);
+    }
+
+    private async Task ConfigureWithoutVmsAsync(SiteDescription site, string configuration)
+    {
+        var empty = new ApplyConfigCommand($"{configuration[..configuration.IndexOf("  vms {", StringComparison.Ordinal)]}}}\n", 0, "lab");
+        empty = empty with { Text = empty.Text + new SiteFiles(site, paths).FencingConf() };
+        if (await PostAsync(Configurer, ApiContract.ConfigApply, empty) is { Accepted: false } no) throw new LabException(no.Because);
+    }
+
+    private async Task DrillPlugsAsync(SiteDescription site, Action<string> progress)
     {
         var patience = TimeSpan.FromMinutes(2);
-        var empty = new ApplyConfigCommand($"{configuration[..configuration.IndexOf("  vms {", StringComparison.Ordinal)]}}}\n", 0, "lab");
-        empty = empty with { Text = empty.Text + new Devices.LabDevices(site, paths).ClusterConf() };
-        if (await PostAsync(Configurer, ApiContract.ConfigApply, empty) is { Accepted: false } no) throw new LabException(no.Because);
         foreach (var host in site.Members.Where(member => member.Slot is not null).Select(member => member.Name))
         {
             var drill = new FenceDrillCommand(host, "lab");

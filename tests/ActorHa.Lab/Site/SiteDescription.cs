@@ -76,6 +76,9 @@ public sealed record SiteDescription
     /// <summary>With Redfish: cutting a host's power by hand silences its BMC, too.</summary>
     public bool BmcsDieWithHosts { get; init; }
 
+    /// <summary>The hosts whose watchdog is configured, and drilled before they get VMs. They need the faulty agent.</summary>
+    public IReadOnlyList<string> DrilledWatchdogs { get; init; } = [];
+
     /// <summary>The members' dashboards; null = they have none. Members before 0.3.0 refuse their keys.</summary>
     public LabDashboards? Dashboards { get; init; }
 

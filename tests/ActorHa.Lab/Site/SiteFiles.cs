@@ -131,8 +131,12 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
         var text = Resource("lab.conf") + DriverConf();
         if (site.Services) text += ServiceGuest.Conf(site.Driver, text);
         if (site.HasNewSiteSettings) text += string.Concat(NewSiteKeys.All.Select(key => $"\ncluster.{key.Key} = {key.Value}\n"));
-        return text.Replace(LabPaths.DefaultDir, paths.Dir) + ThirdHostConf() + Devices.ClusterConf();
+        return text.Replace(LabPaths.DefaultDir, paths.Dir) + ThirdHostConf() + FencingConf();
     }
+
+    /// <summary>The part of the cluster's file that names the fence devices and the watchdogs.</summary>
+    public string FencingConf() =>
+        Devices.ClusterConf() + string.Concat(site.DrilledWatchdogs.Select(host => $"\ncluster.hosts.{host}.watchdog.timeout = 10s\n"));
 
     /// <summary>The third host is as small as rainbowdash: together they have room for all VMs that fail over.</summary>
     private string ThirdHostConf() => site.Members.Any(member => member.Name == SiteDescription.ThirdHost)

@@ -16,10 +16,8 @@ public sealed class RedfishSite : SiteUnderTest
 {
     protected override string Agent => Path.Combine(AppContext.BaseDirectory, "actorha-faulty-agent.dll");
 
-    protected override SiteDescription Describe(SiteDescription site) => site with { Device = "redfish", BmcsDieWithHosts = true };
-
-    protected override Task BeforeConfigurationAsync() => File.AppendAllTextAsync(
-        Paths.ClusterConf, "\ncluster.hosts { applejack.watchdog { timeout = 10s }, rainbowdash.watchdog { timeout = 10s } }\n");
+    protected override SiteDescription Describe(SiteDescription site) =>
+        site with { Device = "redfish", BmcsDieWithHosts = true, DrilledWatchdogs = ["applejack"] };
 }
 
 [Trait("Length", "Long")]

@@ -33,6 +33,14 @@ public sealed class WatchdogSite : SiteUnderTest
 {
     protected override string Agent => Path.Combine(AppContext.BaseDirectory, "actorha-faulty-agent.dll");
 
+    protected override SiteDescription Describe(SiteDescription site) => site with { DrilledWatchdogs = ["applejack", "rainbowdash"] };
+}
+
+/// <summary>As <see cref="WatchdogSite"/>, before any drill.</summary>
+public sealed class UndrilledWatchdogSite : SiteUnderTest
+{
+    protected override string Agent => Path.Combine(AppContext.BaseDirectory, "actorha-faulty-agent.dll");
+
     protected override Task BeforeConfigurationAsync() => File.AppendAllTextAsync(Paths.ClusterConf,
         "\ncluster.hosts.applejack.watchdog { timeout = 10s }\ncluster.hosts.rainbowdash.watchdog { timeout = 10s }\n");
 }

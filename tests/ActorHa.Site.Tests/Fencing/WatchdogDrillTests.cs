@@ -6,7 +6,8 @@ namespace ActorHa.Site.Tests;
 
 /// <summary>A host that has only a watchdog is protected after its drill, and fails over in the time that was announced.</summary>
 [Trait("Length", "Long")]
-public sealed class WatchdogDrillTests(WatchdogSite site, ITestOutputHelper output) : SiteTests<WatchdogSite>(site, output)
+public sealed class WatchdogDrillTests(UndrilledWatchdogSite site, ITestOutputHelper output)
+    : SiteTests<UndrilledWatchdogSite>(site, output)
 {
     private const string Host = "rainbowdash";
 
@@ -16,15 +17,11 @@ public sealed class WatchdogDrillTests(WatchdogSite site, ITestOutputHelper outp
         await Site.ConfigureAsync($"{await File.ReadAllTextAsync(Site.Paths.ClusterConf)}\ncluster.hosts.{Host}.fencing = []\n");
         await UntilAsync("the host to be unprotected", async () => await ProtectionAsync() is { Ready: false, Watchdog.IsOnlyFence: true });
         var (boots, vms) = ((await Lab.StatusAsync())[Host].Boots, await VmProcessesAsync("applejack"));
-        var hold = LabWatchdog.HoldOf(Site.Paths.Home(Host));
-        await File.WriteAllTextAsync(hold, "");
 
         // Given at the host itself, which forwards it.
         var order = new FenceDrillCommand(Host, "test");
-        await UntilAsync("the drill to begin", async () => (await Running.PostAsync(Host, ApiContract.WatchdogDrill, order)).Accepted);
-        await UntilAsync("the reset to be timed", async () =>
-            (await EventsAsync("witness")).Any(e => e.Name is "WatchdogDrillTimed" or "WatchdogDrillEnded"));
-        File.Delete(hold);
+        await Running.HoldBootForDrillAsync(Host, () =>
+            UntilAsync("the drill to begin", async () => (await Running.PostAsync(Host, ApiContract.WatchdogDrill, order)).Accepted));
         await UntilAsync("the drill to end", async () => (await HistoryAsync()).Any(e => e.Drill is not null));
         foreach (var entry in await HistoryAsync()) Say(entry.Because);
         Assert.Equal("good", (await HistoryAsync()).Single(e => e.Drill is not null).Drill!.Grade);
@@ -32,15 +29,43 @@ public sealed class WatchdogDrillTests(WatchdogSite site, ITestOutputHelper outp
         Assert.Equal(vms, await VmProcessesAsync("applejack"));
         await NobodyFencedAsync();
         await UntilAsync("all to be protected and running", Running.IsReadyAsync);
-        var protection = (await ProtectionAsync())!;
-        Say($"{protection.Detail}; {protection.Watchdog}");
 
         await Site.MoveAsync("mail", Host);
+        var protection = (await ProtectionAsync())!;
+        Say($"{protection.Detail}; {protection.Watchdog}");
         var fault = await Lab.PowerOffAsync(Host);
         await UntilAsync("mail to fail over", async () => await Site.VmAsync("mail") is { Host: "applejack", State: VmState.Active });
         var seconds = (ActorHa.Lab.Guests.LabClock.Now - fault.AtMs) / 1000;
         Say($"mail runs again after {seconds:0.0} s");
         Assert.True(seconds > protection.Watchdog!.FailoverSeconds - 1, $"after {seconds:0.0} s");
+        await RenewAsync();
+    }
+
+    [SiteFact]
+    public async Task The_self_test_drills_an_undrilled_watchdog_and_then_fails_over_by_it()
+    {
+        await Site.ConfigureAsync($$"""
+            {{await File.ReadAllTextAsync(Site.Paths.ClusterConf)}}
+            cluster.hosts { applejack.memory = 2G, {{Host}} { memory = 2G, fencing = [] } }
+            """);
+        await UntilAsync("the host to be unprotected", async () => await ProtectionAsync() is { Ready: false, Watchdog.IsOnlyFence: true });
+        await Running.MigrateAsync("mail", Host);
+        await UntilAsync("all to answer", async () => (await Running.SiteAsync("witness"))?.Members.All(m => m.Word is not null) == true);
+
+        var console = new MemberConsole(Lab, Say, $"dotnet {Needs.Artifacts}/actorha.dll");
+        var command = $"selftest --yes --storage {Site.Paths.Shared} --host {Host} --move-guests --pull-cord";
+        var (code, text) = await console.AttendAsync("witness", command, line => line.Split(' ') switch
+        {
+            ["Step", "1:", ..] => Running.HoldBootForDrillAsync(Host, () => Task.CompletedTask),
+            ["Pull", "all", ..] => Lab.PowerOffAsync(Host),
+            ["Plug", ..] => Lab.PowerOnAsync(Host),
+            _ => Task.CompletedTask,
+        });
+        Assert.True(code == 0, text);
+        Assert.Matches($"watchdog drill of {Host} .* passed", text);
+        // The wait for a watchdog has at least two digits.
+        Assert.Matches($@"pulled cord of {Host} +\d\d+\.\d s .* passed", text);
+        Assert.Equal(Host, (await Site.VmAsync("mail"))!.Host);
         await RenewAsync();
     }
 

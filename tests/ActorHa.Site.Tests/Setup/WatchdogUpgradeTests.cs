@@ -1,0 +1,65 @@
+using ActorHa.Lab;
+using ActorHa.Ports.Api;
+using Xunit.Abstractions;
+
+namespace ActorHa.Site.Tests;
+
+/// <summary>A member of 0.5.0 knows neither <c>feed-for</c> nor a device that stays open, and must still wait long enough.</summary>
+[Trait("Length", "Long")]
+public sealed class WatchdogUpgradeTests(OlderSurvivorSite site, ITestOutputHelper output) : SiteTests<OlderSurvivorSite>(site, output)
+{
+    private const string Host = "applejack", Survivor = "rainbowdash";
+
+    [MixedSiteTheory]
+    [InlineData(OlderSurvivorSite.Release)]
+    public async Task An_older_survivor_waits_longer_than_a_new_host_lives(string release)
+    {
+        var longer = $"\ncluster.hosts.{Host}.watchdog {{ feed-for = 65s, takeover-within = 127s }}\n";
+        var text = await File.ReadAllTextAsync(Site.Paths.ClusterConf) + longer;
+        var number = (await Running.StatusAsync(Host))!.ConfigNumber;
+        var answer = await Running.PostAsync(Host, ApiContract.ConfigApply, new ApplyConfigCommand(text, number, "test"));
+        Say(answer.Because);
+        Assert.False(answer.Accepted);
+        Assert.All(["feed-for", Survivor, release], word => Assert.Contains(word, answer.Because));
+
+        var boot = (await Lab.StatusAsync())[Host].BootId;
+        await Lab.ChassisAsync("silent", "on");
+        var fault = await Lab.IsolateAsync(Host, alsoFromChassis: true);
+        await UntilAsync($"the watchdog to reset {Host}", async () => (await Lab.StatusAsync())[Host].BootId != boot);
+        var livedMs = ActorHa.Lab.Guests.LabClock.Now - fault.AtMs;
+        var recovery = await RecoveredAsync(fault, TimeSpan.FromMinutes(3));
+        Report($"beside {release}: reset after {livedMs / 1000:0.0} s, proven off after {recovery.Proven / 1000:0.0} s");
+
+        var proof = Assert.Single(await HistoryAsync(), entry => entry.Command == "watchdog-expired");
+        Assert.StartsWith(Survivor, proof.Who);
+        var longestLife = Core.WatchdogTiming.Wait(new Core.Timers().QuorumTimeout, TimeSpan.FromSeconds(10));
+        Assert.True(recovery.Proven > Math.Max(livedMs, longestLife.TotalMilliseconds), $"{recovery}");
+        Assert.True((await Lab.RefereeAsync()).Clean);
+        Site.IsUnfinished = false;
+    }
+}
+
+/// <summary>applejack has today's agent and a drilled watchdog. rainbowdash has a released agent, which cannot use the lab's.</summary>
+public sealed class OlderSurvivorSite : SiteUnderTest
+{
+    public const string Release = "0.5.0";
+
+    protected override string Agent => LinkOf("{host}");
+
+    protected override string? Missing => ReleasedVersion.Missing;
+
+    protected override SiteDescription Describe(SiteDescription site)
+    {
+        var older = Path.Combine(ReleasedVersion.Programs(Release), "actorha-agent.dll");
+        var today = Path.Combine(AppContext.BaseDirectory, "actorha-faulty-agent.dll");
+        Directory.CreateDirectory(Path.GetDirectoryName(Agent)!);
+        foreach (var member in site.Members)
+        {
+            File.Delete(LinkOf(member.Name));
+            File.CreateSymbolicLink(LinkOf(member.Name), member.Name == "rainbowdash" ? older : today);
+        }
+        return site with { DrilledWatchdogs = ["applejack"] };
+    }
+
+    private string LinkOf(string member) => Path.Combine(Paths.Dir, "agents", $"{member}-actorha-agent.dll");
+}
