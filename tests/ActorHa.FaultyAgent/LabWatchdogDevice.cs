@@ -32,7 +32,7 @@ public sealed class LabWatchdogDevice(string socket) : IWatchdogDevice
         Connect();
         if (!_open) Must("open");
         _open = true;
-        return Facts(true, true);
+        return Facts(true, true) with { StaysOpen = true };
     }
 
     /// <inheritdoc/>

@@ -6,7 +6,8 @@ namespace ActorHa.Lab;
 /// <summary>
 /// One host's watchdog timer, as hardware has it: opening, feeding and setting the time-out restart it; where it is not fed
 /// in time it resets the host, whatever that is doing. There is no driver of the kernel in it: the host's agent speaks to
-/// a unix socket instead of <c>/dev/watchdog0</c>, one word a line, each answered by a line.
+/// a unix socket instead of <c>/dev/watchdog0</c>, one word a line, each answered by a line. Once opened, it stays open for that boot,
+/// as in systemd's descriptor store: neither the end of an agent nor the opening by the next one restarts it.
 /// </summary>
 public sealed class LabWatchdog : IAsyncDisposable
 {
@@ -122,11 +123,12 @@ public sealed class LabWatchdog : IAsyncDisposable
         lock (_gate)
         {
             var words = line.Split(' ');
-            if (words is ["state"]) return _running is { } running && running.Boot == _host.BootId ? "active" : "inactive";
+            if (words is ["state"]) return IsRunning ? "active" : "inactive";
             if (words is ["open"])
             {
                 if (_held) return "busy";
                 opened = _held = true;
+                if (IsRunning) return "ok";
             }
             else if (words is ["timeout", var seconds] && opened)
             {
@@ -145,14 +147,11 @@ public sealed class LabWatchdog : IAsyncDisposable
         }
     }
 
-    // The kernel restarts the timer once more when its device is closed without the magic letter.
+    private bool IsRunning => _running is { } running && running.Boot == _host.BootId;
+
     private void Closed()
     {
-        lock (_gate)
-        {
-            _held = false;
-            if (_running is { } running && running.Boot == _host.BootId) Restart();
-        }
+        lock (_gate) _held = false;
     }
 
     private void Restart() => _running = (_host.BootId, Guests.LabClock.Now);

@@ -24,8 +24,8 @@ public sealed class WatchdogTests(WatchdogSite site, ITestOutputHelper output) :
         Say("applejack was reset by its watchdog");
         Assert.DoesNotContain(await EventsAsync("witness"), e => e.Name is "HostFenced" or "VmAssigned");
         var recovery = await RecoveredAsync(fault);
-        // quorum-timeout + 3 × timeout.
-        Assert.True(recovery.Proven > 36_000, $"proven after {recovery.Proven:0} ms");
+        // feed-for + 2 × timeout, because the device stays open.
+        Assert.True(recovery.Proven > 26_000, $"proven after {recovery.Proven:0} ms");
         var proof = Assert.Single(await EventsAsync("witness"), e => e is { Name: "HostFenced", Host: "applejack" });
         Assert.Equal("watchdog", proof.Json.GetProperty("proof").GetProperty("method").GetString());
         await Lab.ChassisAsync("silent", "off");
