@@ -61,6 +61,21 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
     /// <exception cref="LabException">It has not passed.</exception>
     private async Task<string> DrillWatchdogAsync(string host)
     {
+        // One late heartbeat aborts a drill, which is likely while agents start on a busy machine.
+        const int mostAttempts = 5;
+        for (var attempt = 1; ; attempt++)
+        {
+            async Task<bool> AllAnswerAsync() => (await SiteAsync(Third))?.Members.Count(member => member.Word is not null) == 3;
+            await AwaitAsync("all members to answer", AllAnswerAsync, SetupLimit);
+            var end = await DrillWatchdogOnceAsync(host);
+            if (end.Drill!.Grade == "good") return end.Because;
+            var isAborted = end.Events.Any(e => e.Contains("\"aborted\"", StringComparison.OrdinalIgnoreCase));
+            if (!isAborted || attempt == mostAttempts) throw new LabException(end.Because);
+        }
+    }
+
+    private async Task<HistoryEntryDto> DrillWatchdogOnceAsync(string host)
+    {
         var before = (await StatusAsync(Third))!.Index;
         var order = new FenceDrillCommand(host, "lab");
         await HoldBootForDrillAsync(host, () => AwaitAsync(
@@ -68,7 +83,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         HistoryEntryDto? end = null;
         async Task<bool> HasEndedAsync() => (end = (await HistoryAsync(Third, before)).LastOrDefault(e => e.Drill?.Host == host)) != null;
         await AwaitAsync($"the drill of {host} to end", HasEndedAsync, SetupLimit);
-        return end!.Drill!.Grade == "good" ? end.Because : throw new LabException(end.Because);
+        return end!;
     }
 
     /// <summary>Begins a watchdog drill, and keeps the host down until its reset is timed, as the firmware of a real one does.</summary>
