@@ -43,7 +43,8 @@ internal sealed class DiskUsers
         foreach (var (vm, state) in s.Derived.Vms)
         {
             if (state.Storage is null) continue;
-            var names = NeededBy(vm).Union(state.Writes);
+            // A VM that runs nowhere does not need the disks of its former definition, which another VM may have by now.
+            var names = Presence.IsAnywhere(s, vm) ? NeededBy(vm).Union(state.Writes) : NeededBy(vm);
             var identities = VmStorage.IdentitiesOf(state).Where(disk => names.Has(disk.Name));
             _needs[vm] = NeededBy(vm).Union(new(identities.Select(disk => disk.Id)));
         }
