@@ -76,6 +76,20 @@ public sealed class VmLifecycleSearchTests
     }
 
     [Fact]
+    public void A_blocked_start_stays_blocked_after_a_stray_copy_was_killed()
+    {
+        Looks();
+        Orders(VmMode.Start, 10);
+        Hear(new VmStarted(E(1), false, 0, "no quorum") { IsBlocked = true });
+        Hear(new VmScanned(7, null, _now + Sec(0.5)));
+        Orders(VmMode.StopStray, 11);
+        Hear(new VmStopped(true, "killed"));
+        Looks();
+        Orders(VmMode.Start, 10);
+        Assert.Equal((VmCondition.StartFailed, 1), (_watch.Seen.Condition, _watch.Seen.Blocked));
+    }
+
+    [Fact]
     public void A_blocked_start_stays_blocked_after_a_search_that_timed_out()
     {
         Looks();

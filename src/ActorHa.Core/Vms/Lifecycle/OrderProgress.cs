@@ -60,7 +60,7 @@ internal sealed class OrderProgress(Instant started, TimeSpan retry)
     {
         if (isDrained) LastStop = InFlight;
         else RetryStopAt = now + retry;
-        BlockedStarts = 0;
+        if (Current.Mode != VmMode.StopStray) BlockedStarts = 0;
         InFlight = 0;
     }
 

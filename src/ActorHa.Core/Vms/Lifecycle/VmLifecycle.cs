@@ -246,7 +246,10 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
 
         // A stray copy was found before the end of the started process was reported, and that copy is gone too.
         if (wasExecuted && Seen.Condition == VmCondition.Absent)
-            Report(new(VmCondition.StartFailed, Order.Epoch, Order.Index, 0, "its start produced no process", now));
+            Report(new(VmCondition.StartFailed, Order.Epoch, Order.Index, 0, "its start produced no process", now)
+            {
+                Blocked = _orders.BlockedStarts,
+            });
         if (wasExecuted || Seen.Condition == VmCondition.Unknown) return;
 
         // A process of another epoch is a stray, and the start waits for its end.
