@@ -72,7 +72,8 @@ public sealed class WatchdogDrillTests
 
     [Fact]
     public void A_timer_that_still_has_an_earlier_timeout_is_not_drilled() =>
-        Aborts(Site().After(Order).As(B).Sees(v => v with { Watchdog = Live with { Set = Sec(20), Timeout = Sec(20) } }), "earlier settings");
+        Aborts(Site().After(Order).As(B).Sees(v => v with { Watchdog = Live with { Set = Sec(20), Timeout = Sec(20) } }),
+            "earlier settings");
 
     [Fact]
     public void A_host_that_outlives_its_timeout_has_failed_by_its_own_clock_and_by_the_observers()

@@ -45,6 +45,17 @@ public sealed partial class WatchdogRuleTests
         c.Sees(new MemberName(member), Verdict.Alive).Decides().ThenRecords<WatchdogArmed>();
     }
 
+    [Theory]
+    [InlineData("rainbowdash", 5, true)]
+    [InlineData("rainbowdash", 20, false)]
+    [InlineData("witness", 20, true)]
+    public void A_member_without_its_agent_still_votes_but_takes_no_vms(string member, double seconds, bool staysArmed)
+    {
+        var c = Owner(WithDogs().And(Arms(A))).Sees(new MemberName(member), Verdict.AgentSilent, seconds);
+        c.Settle();
+        Assert.Equal(staysArmed, c.State.Host(A).Watchdog is not null);
+    }
+
     [Fact]
     public void A_suspension_allows_starts_in_its_own_boot_only()
     {

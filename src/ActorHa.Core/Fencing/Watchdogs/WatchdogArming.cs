@@ -41,8 +41,7 @@ internal static class WatchdogArming
     {
         if (WatchdogProtection.WhyNoProof(s, v.Self) is { } noProof) return noProof;
         var hosts = s.Derived.Others(v.Self).Where(other => other.State.Counts).ToList();
-        if (!hosts.Exists(other => other.State is { IsFit: true, Leaving: false } && IsUp(v, other.Host)))
-            return "no other host could take its VMs";
+        if (!hosts.Exists(other => CouldTakeVms(s, v, other.Host))) return "no other host could take its VMs";
 
         List<MemberName> others = [.. hosts.Select(other => other.Host), .. s.Config.Witnesses];
         var voters = Math.Min(others.Count + 1, MostVoters);
@@ -50,6 +49,12 @@ internal static class WatchdogArming
 
         var keepsItsVms = s.Own(v).Length > 0 && !new SilentHostNeed(s, v, v.Self, v.Self).MayRunGuests;
         return keepsItsVms ? "none of its VMs could run on another host" : null;
+    }
+
+    private static bool CouldTakeVms(ClusterState s, View v, MemberName host)
+    {
+        var isAgentLost = v.Peer(host).Verdict == Verdict.AgentSilent && v.Now - v.HeardOf(v.Peer(host)) > s.Config.Timers.AgentGrace;
+        return s.Host(host) is { IsFit: true, Leaving: false } && IsUp(v, host) && !isAgentLost;
     }
 
     /// <summary>A member whose agent alone is down still votes.</summary>
