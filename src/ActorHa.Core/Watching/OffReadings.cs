@@ -1,6 +1,6 @@
 namespace ActorHa.Core;
 
-/// <summary>An unbroken series of "off" readings of one device. It proves nothing, but says since when a host has written nothing.</summary>
+/// <summary>An unbroken series of "off" readings of one device. It is no proof, but says since when a host has not run.</summary>
 internal sealed class OffReadings
 {
     /// <summary>No host boots, runs a guest and loses its power again between two readings that are this close.</summary>

@@ -10,12 +10,6 @@ public sealed class FenceExecutor(Timers timers, Instant started)
 {
     private const string OnlyItsAgent = "it responds, only its agent is down";
 
-    /// <summary>
-    /// A power supply shuts down within tenths of a second, so the device is polled faster for this long after a command.
-    /// </summary>
-    private static readonly TimeSpan FastPollingLasts = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan FastPollingPause = TimeSpan.FromMilliseconds(50);
-
     private readonly DeviceSpeed _speed = new();
     private readonly PowerCommandLog _commands = new();
     private readonly RepeatSchedule _repeats = new();
@@ -152,7 +146,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             _repeats.MakeDueAfterOneRound();
             ReadLater(Timers.Settle, now);
         }
-        else if (MustReadFirst(now))
+        else if (IsPoweringOff && !isNextLevel && _running.NeedsReading(_target, Level, _peer, _speed, now))
         {
             _repeats.MakeDueAfterOneRound();
             Read(now);
@@ -160,22 +154,10 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         else SendCommand(now);
     }
 
-    /// <summary>
-    /// A silent host's power has been read already, so its failover does not wait for this. A witness has not read it, and nobody reads a
-    /// host that is heard.
-    /// </summary>
-    private bool MustReadFirst(Instant now) =>
-        IsPoweringOff
-        && _commands.Count == 0
-        && _target.LevelsThatShowHost.Contains(Level)
-        && !_running.WasReadAfter(_peer.HeardAt > Recently(now) ? _peer.HeardAt.Value : Recently(now));
-
-    private Instant Recently(Instant now) => now - Timers.SuspectAfter - (_speed.Call(Timers) * 2);
-
     private void SendCommand(Instant now)
     {
         _commands.Begin(now);
-        if (IsPoweringOff) _running.NoteCommand(Recently(now));
+        if (IsPoweringOff) _running.NoteCommand(Timers, _speed, now);
         if (_commands.Count == 1) ReportProgress(TimeSpan.Zero, now);
         _effects.Add(Order.SwitchOn ? new SendPowerOn(Level) : new SendPowerOff(Level, Order.Switch));
     }
@@ -242,7 +224,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     {
         _isReading = false;
         _lastAnswer = $"{read.Reading.Power} ({read.Reading.Detail})";
-        if (_target.LevelsThatShowHost.Contains(read.Level)) _running.NoteReading(read);
+        _running.NoteReading(_target, read);
         if (!IsWorking)
         {
             // The failure detector requested this reading during a silence. It can be the first of the two.
@@ -337,11 +319,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         SendCommand(now);
     }
 
-    private TimeSpan PollingPause(Instant now)
-    {
-        var isJustAfterPowerOff = IsPoweringOff && now - _commands.LastEnded < FastPollingLasts;
-        return isJustAfterPowerOff && FastPollingPause < Timers.Settle ? FastPollingPause : Timers.Settle;
-    }
+    private TimeSpan PollingPause(Instant now) => IsPoweringOff ? _commands.PauseAfterPowerOff(Timers.Settle, now) : Timers.Settle;
 
     private void OnPeerView(PeerView peer, Instant now)
     {
@@ -396,17 +374,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
 
     private void FinishWithProof(OffReading first, PowerReading second, Instant now)
     {
-        var proof = new Proof(
-            Proof.Device,
-            [
-                $"request {Order.Request}, power-off entry {Order.Switch}, {_commands.Count} power command(s)",
-                $"off: {first.Reading.Detail} [{first.Reading.Source}]",
-                $"off again after {(now - first.Ended).TotalMilliseconds:0} ms: {second.Detail} [{second.Source}]",
-            ],
-            _commands.TookEffectAfter)
-        {
-            WasRunning = _running.WasRunning,
-        };
+        var proof = first.ToProof(second, Order, _commands, now) with { WasRunning = _running.WasRunning };
         Finish(ReportOf(FencerOutcome.Proven, _lastAnswer) with { Proof = proof, StrikesFor = _commands.MayCutPowerFor });
     }
 
@@ -423,6 +391,4 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         _lastReport = report;
         _effects.Add(new ReportFence(report));
     }
-
-    private sealed record OffReading(Instant Asked, Instant Ended, PowerReading Reading);
 }

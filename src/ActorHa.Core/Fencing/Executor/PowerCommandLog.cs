@@ -6,6 +6,12 @@ namespace ActorHa.Core;
 /// </summary>
 internal sealed class PowerCommandLog
 {
+    /// <summary>
+    /// A power supply shuts down within tenths of a second, so the device is polled faster for this long after a command.
+    /// </summary>
+    private static readonly TimeSpan FastPollingLasts = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FastPollingPause = TimeSpan.FromMilliseconds(50);
+
     /// <summary>When the first command ended. Any later loss of power may be its effect.</summary>
     private Instant? _firstEnded;
 
@@ -34,6 +40,9 @@ internal sealed class PowerCommandLog
     public TimeSpan MayCutPowerFor => Count > 1 ? TookEffectAfter.GetValueOrDefault() : TimeSpan.Zero;
 
     public bool MayStillWork(Instant now) => _awaitsEffect && now - LastEnded < PendingPowerOff.Sluggish;
+
+    public TimeSpan PauseAfterPowerOff(TimeSpan usual, Instant now) =>
+        now - LastEnded < FastPollingLasts && FastPollingPause < usual ? FastPollingPause : usual;
 
     public void Restart(long entry)
     {
