@@ -56,7 +56,8 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
         foreach (var seconds in Lengths(30, 300))
         {
             if (site.HasSharedStorage)
-                yield return new("the storage restarts", $"the storage restarts for {seconds} s", controls => controls.StopStorage(seconds));
+                yield return new("the storage restarts", $"the storage restarts for {seconds} s",
+                    controls => controls.StopStorage(seconds));
             if (site.IsProxmox && members.Contains(Witness))
                 yield return new("the QDevice stops", $"the QDevice stops for {seconds} s",
                     controls => controls.For(seconds, isDead => controls.World.Corosync.IsQDeviceDead = isDead));

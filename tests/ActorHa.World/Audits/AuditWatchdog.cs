@@ -28,8 +28,8 @@ public sealed partial class Audit
         if (world.Journal.State.Config.Hosts.GetValueOrDefault(machine.Name)?.Watchdog is null) return;
         var host = world.Journal.State.Host(machine.Name);
         if (host.Watchdog is null && host.Suspended?.Incarnation == host.Joined) return;
-        // Maintenance disarms the watchdog, and a container may still reboot itself then.
-        if (world.Journal.State.Maintenance is not null && world.IsContainer(process.Vm) && process.Epoch is null) return;
+        // Maintenance disarms the watchdog, and a container may still reboot itself then, or finish an earlier start.
+        if (world.Journal.State.Maintenance is not null && world.IsContainer(process.Vm)) return;
         if (world.Member(machine.Name).Watchdog is { Runs: false, Broken: false, Lied: false }) Breach("I2", $"{process.Vm} is started on {machine.Name}, whose watchdog does not run");
     }
 }

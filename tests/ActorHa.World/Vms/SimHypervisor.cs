@@ -168,7 +168,8 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
             _starting.Remove(vm);
             _mounting.Remove(vm);
             if (!isReady() || Machine.StorageStalls) Mount(vm, isReady, create);
-            else if (ProcessOf(vm) is null && !Machine.Lacks(vm) && !world.Inventory.Destroyed.Contains(vm)) create();
+            else if (Machine.Lacks(vm)) world.Audit.Failed(vm);
+            else if (ProcessOf(vm) is null && !world.Inventory.Destroyed.Contains(vm)) create();
         });
     }
 
