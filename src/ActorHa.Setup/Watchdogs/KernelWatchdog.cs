@@ -63,7 +63,8 @@ public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout,
         {
             CanStop = nowayout == "0",
             IsAlarmOnly = WatchdogProtection.IsAlarmOnly(Read("identity"), Read("options")),
-            Module = System.IO.Path.GetFileName(module),
+            // This driver does not link its watchdog to a device.
+            Module = Read("identity") == "i6300ESB timer" ? "i6300esb" : System.IO.Path.GetFileName(module),
         };
 
         string Read(string name)

@@ -164,6 +164,14 @@ public sealed class WatchdogSetupTests
         Assert.Equal("wdat_wdt", new WatchdogSetup(node.Host).UsualDriver());
     }
 
+    /// <summary>As in Linux 6.12, where this watchdog has no link to a device.</summary>
+    [Fact]
+    public void The_driver_of_a_6300ESB_is_known_by_the_timers_name()
+    {
+        using var node = new SimulatedProxmoxNode().With("/sys/class/watchdog/watchdog1/identity", "i6300ESB timer\n");
+        Assert.Equal("i6300esb", new WatchdogSetup(node.Host).UsualDriver());
+    }
+
     private static string? Problem(SimulatedProxmoxNode node) =>
         MachineChecks.Run(new(node.Host, new("pve1"), ClusterConfigReader.Parse(Config).Whole()))
             .SingleOrDefault(finding => finding.Check == WatchdogChecks.Name)?.Problem;
