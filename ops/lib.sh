@@ -61,6 +61,7 @@ package_of() {
     ssh) echo openssh-client ;;
     lxc-start) echo lxc ;;
     mke2fs) echo e2fsprogs ;;
+    sfdisk) echo fdisk ;;
     promtool) echo prometheus ;;
     chromium) echo 'chromium fonts-liberation' ;;
     corosync | corosync-qdevice | corosync-qnetd) echo "$1" ;;
