@@ -59,7 +59,7 @@ public static class ProtectReadinessMapper
         from member in site.Members
         from finding in member.Word?.Findings ?? []
         where finding is { Check: WatchdogChecks.Name, IsSerious: true }
-        select $"{member.Name} would start no VM, because {finding.Problem}: {finding.Fix}";
+        select $"{member.Name} could not arm its watchdog, because {finding.Problem}: {finding.Fix}";
 
     private static IEnumerable<string> Unhooked(ClusterState s, SiteDto site, MemberName host)
     {

@@ -76,7 +76,7 @@ internal sealed class WatchdogCommands(CommandContext call, SetupMachine machine
         foreach (var step in steps) machine.Print($"  - {step}");
     }
 
-    /// <summary>A host whose configured watchdog is gone starts no VMs.</summary>
+    /// <summary>A host whose configured watchdog is gone loses that protection.</summary>
     private async Task RefuseWhileUsedAsync()
     {
         if (machine.Run("systemctl", "is-active", "--quiet", SetupMachine.Agent) is not null) return;

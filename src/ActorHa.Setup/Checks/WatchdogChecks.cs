@@ -4,7 +4,7 @@ using ActorHa.Setup.Watchdogs;
 
 namespace ActorHa.Setup.Checks;
 
-/// <summary>Finds what would keep the agent from arming the configured watchdog. Such a host starts no VMs.</summary>
+/// <summary>Finds what would keep the agent from arming the configured watchdog.</summary>
 public static class WatchdogChecks
 {
     /// <summary>The name of its findings.</summary>

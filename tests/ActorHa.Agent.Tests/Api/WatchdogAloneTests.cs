@@ -49,7 +49,7 @@ public sealed class WatchdogAloneTests
             Findings = [new("watchdog-setup", "a", true, "there is no /dev/watchdog0", "run actorha watchdog setup")],
         };
         var missing = ProtectReadinessMapper.Of(Observing(), AtB, 3, new(true, "", [new("a", "0.3.0", "", word)], [])).Missing;
-        Assert.Contains("a would start no VM, because there is no /dev/watchdog0: run actorha watchdog setup", missing);
+        Assert.Contains("a could not arm its watchdog, because there is no /dev/watchdog0: run actorha watchdog setup", missing);
     }
 
     private static ClusterState Observing() => ClusterState.Empty.Evolve(
