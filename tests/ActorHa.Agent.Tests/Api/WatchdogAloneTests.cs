@@ -36,7 +36,13 @@ public sealed class WatchdogAloneTests
         var missing = ProtectReadinessMapper.Of(s, AtB, 3, new(true, "", [], [])).Missing;
         Assert.Equal(!isDrilled, missing.Any(line => line.Contains("drill a --watchdog", StringComparison.Ordinal)));
         var forecast = ForecastMapper.Of(s, AtB, new([A, B, new("w")]), new(s.Config, [])).Hosts[0];
-        Assert.Equal((null, isDrilled), (forecast.Obstacle, forecast.Caveat is null));
+        if (!isDrilled)
+        {
+            Assert.StartsWith("a cannot be fenced: its watchdog counts only after a drill", forecast.Obstacle);
+            return;
+        }
+
+        Assert.Equal((null, null), (forecast.Obstacle, forecast.Caveat));
         Assert.InRange(forecast.Vms[0].Seconds!.Value, seconds, seconds + 5);
         Assert.EndsWith("s for the watchdog of a", forecast.Vms[0].Reason);
     }
