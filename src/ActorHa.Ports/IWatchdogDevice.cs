@@ -1,3 +1,5 @@
+using ActorHa.Core;
+
 namespace ActorHa.Ports;
 
 /// <summary>
@@ -53,6 +55,12 @@ public sealed record WatchdogFacts(string Identity, bool Nowayout, bool? MagicCl
 
     /// <summary>The open device is known to stay open when this process ends, however it ends, so its end does not feed it.</summary>
     public bool StaysOpen { get; init; }
+
+    /// <summary>The timeout that is set; zero if it is not known.</summary>
+    public TimeSpan Timeout { get; init; }
+
+    /// <summary>The timer runs with a longer timeout than an armed one can have, so no member relies on it.</summary>
+    public bool IsIdle => Running && Timeout > WatchdogTiming.MaxTimeout;
 }
 
 /// <summary>The device is missing, refuses or fails.</summary>

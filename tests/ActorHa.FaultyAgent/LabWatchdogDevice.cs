@@ -23,7 +23,7 @@ public sealed class LabWatchdogDevice(string socket) : IWatchdogDevice
     {
         if (!File.Exists(socket)) throw new WatchdogException($"there is no {socket}");
         Connect();
-        return Facts(null, Ask("state") == "active");
+        return Facts(null, Ask("state") == "active") with { Timeout = ReadTimeout() };
     }
 
     /// <inheritdoc/>

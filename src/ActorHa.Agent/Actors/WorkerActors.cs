@@ -58,14 +58,18 @@ public sealed class WorkerActors(
     private IActorRef Quorum => _quorum ?? throw new InvalidOperationException("there is no decision loop yet");
 
     /// <summary>Starts the watchdog's thread and the host watcher. The peers come from this member's own file.</summary>
-    public void Begin(IActorRef quorum, IEnumerable<MemberName> peers, Func<WatchdogConfig, IWatchdogDevice>? makeWatchdog = null)
+    public void Begin(
+        IActorRef quorum,
+        IEnumerable<MemberName> peers,
+        Func<WatchdogConfig, IWatchdogDevice>? makeWatchdog = null,
+        IdleWatchdogFile? idle = null)
     {
         _quorum = quorum;
         _peers = [.. peers];
         if (makeWatchdog is not null)
         {
             var log = logs.CreateLogger("watchdog");
-            _watchdog = new WatchdogThread(makeWatchdog, report => quorum.Tell(new WatchdogReported(report)), () => clock.Now, log);
+            _watchdog = new WatchdogThread(makeWatchdog, report => quorum.Tell(new WatchdogReported(report)), () => clock.Now, log, idle);
         }
         if (hypervisor is not null)
         {

@@ -9,7 +9,7 @@ namespace ActorHa.Agent.Fencing;
 /// (<see cref="WatchdogTiming.Wait"/>).
 /// </summary>
 public sealed class WatchdogController(
-    Func<WatchdogConfig, IWatchdogDevice> make, Func<WatchdogOrder> order, Func<Instant> now) : IDisposable
+    Func<WatchdogConfig, IWatchdogDevice> make, Func<WatchdogOrder> order, Func<Instant> now, IdleWatchdogFile? idle = null) : IDisposable
 {
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(10);
 
@@ -26,6 +26,7 @@ public sealed class WatchdogController(
     private string? _fault;
     private Instant? _retryAt;
     private Instant? _lookAt;
+    private Instant? _lookForIdleAt;
     private WatchdogReport _live = WatchdogReport.Closed;
 
     /// <summary>Performs one step, and returns the device's state after it.</summary>
@@ -59,6 +60,12 @@ public sealed class WatchdogController(
                     break;
                 case WatchdogMode.Release when o.Config is { } config:
                     AdoptRunningTimer(config);
+                    break;
+                case WatchdogMode.Leave or WatchdogMode.Release when _device is null:
+                    AdoptIdleTimer();
+                    break;
+                case WatchdogMode.Leave when _device is { } device && _isExtended:
+                    device.Feed();
                     break;
             }
         }
@@ -128,6 +135,19 @@ public sealed class WatchdogController(
         if (now() < _lookAt) return;
         (_fault, _lookAt) = (null, now() + Retry);
         Begin(config, looked => looked.Running && order().Mode == WatchdogMode.Release);
+    }
+
+    /// <summary>
+    /// Takes over a timer that an earlier agent has released. This needs neither the journal nor a majority, because arming sets a shorter
+    /// timeout first.
+    /// </summary>
+    private void AdoptIdleTimer()
+    {
+        if (now() < _lookForIdleAt) return;
+        _lookForIdleAt = now() + Retry;
+        if (idle?.Read() is not { } config) return;
+        (_fault, _retryAt) = (null, null);
+        _isExtended = Begin(config, looked => looked.IsIdle);
     }
 
     /// <summary>
@@ -221,8 +241,9 @@ public sealed class WatchdogController(
 
     private void Fault(string why) => (_fault, _retryAt) = (why, now() + Retry);
 
-    private static void ExtendTimeout(IWatchdogDevice device)
+    private void ExtendTimeout(IWatchdogDevice device)
     {
+        idle?.Write(_path!);
         foreach (var timeout in IdleTimeouts.TakeWhile(f => f > device.ReadTimeout()))
         {
             try

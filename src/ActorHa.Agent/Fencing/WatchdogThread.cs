@@ -21,15 +21,21 @@ public sealed class WatchdogThread : IDisposable
     private WatchdogOrder _order = WatchdogOrder.Nothing;
     private volatile bool _stop;
 
-    /// <summary>Starts the thread; it touches nothing before its first order.</summary>
+    /// <summary>Starts the thread; before its first order, it touches only an idle timer.</summary>
     /// <param name="make">Makes the device.</param>
     /// <param name="onReport">Called on the watchdog's thread when the device's state changes. It must not block.</param>
     /// <param name="now">The clock of the orders' deadlines.</param>
     /// <param name="log">The log.</param>
-    public WatchdogThread(Func<WatchdogConfig, IWatchdogDevice> make, Action<WatchdogReport> onReport, Func<Instant> now, ILogger log)
+    /// <param name="idle">Passes an idle timer on from one agent to the next.</param>
+    public WatchdogThread(
+        Func<WatchdogConfig, IWatchdogDevice> make,
+        Action<WatchdogReport> onReport,
+        Func<Instant> now,
+        ILogger log,
+        IdleWatchdogFile? idle = null)
     {
         (_onReport, _log) = (onReport, log);
-        _controller = new WatchdogController(make, () => Volatile.Read(ref _order), now);
+        _controller = new WatchdogController(make, () => Volatile.Read(ref _order), now, idle);
         _thread = new Thread(Run) { Name = "watchdog", IsBackground = true };
         _thread.Start();
     }

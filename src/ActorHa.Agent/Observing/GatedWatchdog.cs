@@ -7,9 +7,7 @@ internal sealed class GatedWatchdog(IWatchdogDevice inner, ActionGate gate) : IW
 {
     public WatchdogFacts Look() => inner.Look();
 
-    /// <summary>A timer that an earlier agent left running, and that cannot be disabled, would reset the host.</summary>
-    public WatchdogFacts Open() =>
-        gate.IsOpen || (gate.WasProtected && inner.Look().Running) ? inner.Open() : throw new WatchdogException(ActionGate.Refusal);
+    public WatchdogFacts Open() => gate.IsOpen || MayBeOurs(inner.Look()) ? inner.Open() : throw new WatchdogException(ActionGate.Refusal);
 
     public TimeSpan ReadTimeout() => inner.ReadTimeout();
 
@@ -22,4 +20,7 @@ internal sealed class GatedWatchdog(IWatchdogDevice inner, ActionGate gate) : IW
     public bool Release() => inner.Release();
 
     public void Dispose() => inner.Dispose();
+
+    /// <summary>A timer that an earlier agent left running, and that cannot be disabled, would reset the host.</summary>
+    private bool MayBeOurs(WatchdogFacts facts) => facts.IsIdle || (gate.WasProtected && facts.Running);
 }

@@ -49,7 +49,7 @@ public sealed class DecisionModule : IDisposable
         var log = agent.Logs.CreateLogger("quorum");
         var quorum = actors.ActorOf(Props.Create(() => new QuorumActor(engine, quorumParts, log)), "quorum");
         agent.Commands.Quorum = quorum;
-        _workers.Begin(quorum, agent.Settings.Peers.Keys, parts.MakeWatchdog);
+        _workers.Begin(quorum, agent.Settings.Peers.Keys, parts.MakeWatchdog, idle: new(agent.Settings.Qemu.RuntimeDir));
     }
 
     /// <summary>Ends the watchdog's thread. Call it after the actors have ended.</summary>

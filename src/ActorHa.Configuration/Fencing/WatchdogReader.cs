@@ -8,7 +8,6 @@ namespace ActorHa.Configuration;
 internal static partial class WatchdogReader
 {
     private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan MinFeedFor = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxFeedFor = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan MaxTakeover = TimeSpan.FromHours(1);
@@ -20,7 +19,7 @@ internal static partial class WatchdogReader
         if (host.Optional("watchdog", ReferenceConfig.Template("watchdog")) is not { } section) return null;
         // /dev/watchdog is another name of one of these; only by its number is the device found in /sys/class/watchdog.
         var device = section.Parsed("device", "/dev/watchdog and a number, as /dev/watchdog0", t => DevicePath().IsMatch(t) ? t : null);
-        var timeout = section.Duration("timeout", MinTimeout, MaxTimeout);
+        var timeout = section.Duration("timeout", MinTimeout, WatchdogTiming.MaxTimeout);
         var takeover = section.Duration("takeover-within", MinTimeout, MaxTakeover);
         var config = new WatchdogConfig(device ?? "", timeout, section.Boolean("force-softdog"), section.Boolean("nowayout"))
         {

@@ -50,6 +50,17 @@ public sealed class LinuxWatchdogTests : IDisposable
         Assert.Equal(staysOpen, dog.Open().StaysOpen);
     }
 
+    [Theory]
+    [InlineData("active\n", "600\n", true)]
+    [InlineData("active\n", "10\n", false)]
+    [InlineData("inactive\n", "600\n", false)]
+    public void An_idle_timer_is_recognised_without_opening_it(string state, string timeout, bool isIdle)
+    {
+        using var dog = Make(state: state);
+        File.WriteAllText(Path.Combine(Facts, "timeout"), timeout);
+        Assert.Equal(isIdle, dog.Look().IsIdle);
+    }
+
     [Fact]
     public void A_stored_device_is_used_again_even_if_systemd_has_not_answered()
     {

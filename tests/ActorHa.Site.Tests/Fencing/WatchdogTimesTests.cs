@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+using System.Text;
 using ActorHa.Configuration;
 using ActorHa.Lab;
 using Xunit.Abstractions;
@@ -42,6 +44,29 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
             (await EventsAsync(Host)).Any(e => e is { Name: "WatchdogArmed", Host: Host }));
         await SurvivesAsync("60 s without a majority", RestartSwitchAsync);
         await PullCordAsync("one link", goalSeconds: 100);
+    }
+
+    [SiteFact]
+    public async Task The_last_host_disarms_and_its_next_agent_takes_the_timer_over_without_a_majority()
+    {
+        await AwaitArmedAsync();
+        await Lab.AskAsync("cable", "witness", "main", "down");
+        await UntilAsync("the timer to be idle", async () => await AskTimerAsync("timeout") == "600");
+        await Lab.PowerOffAsync("rainbowdash");
+        await Lab.KillAsync(Host, "agent");
+        await Task.Delay(UntilAReset);
+        await UntilAsync("the new agent to hold the timer", async () => await AskTimerAsync("open") == "busy");
+        Assert.NotEmpty(await VmProcessesAsync(Host));
+        await RenewAsync();
+    }
+
+    private async Task<string?> AskTimerAsync(string word)
+    {
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(LabWatchdog.SocketOf(Site.Paths.Home(Host))));
+        await socket.SendAsync(Encoding.ASCII.GetBytes($"{word}\n"));
+        using var reader = new StreamReader(new NetworkStream(socket));
+        return await reader.ReadLineAsync();
     }
 
     /// <summary>Applies these links, with the keys that <c>doctor</c> then offers.</summary>

@@ -60,9 +60,13 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     internal void Obey(WatchdogOrder order)
     {
         _order = order;
-        if (order.Config is null || _turning == member.Life) return;
-        _turning = member.Life;
-        Again(member.Life);
+        if (order.Config is not null) StartThread();
+    }
+
+    /// <summary>An agent starts.</summary>
+    internal void Begin()
+    {
+        if (IsIdle) StartThread();
     }
 
     /// <summary>The agent is gone: the kernel closes the device without the magic letter, and feeds once more (watchdog_release).</summary>
@@ -94,6 +98,15 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     {
         if (Runs && (Wellness.Now(world, member) is not null || member.Mind is not { ReadOnly: null } || member.MindStuck || Refuses
             || world.Journal.State.Host(member.Name) is { IsClosed: true } or { WatchdogDrill.Timer: not null })) Unable = world.Time.Now;
+    }
+
+    private bool IsIdle => Runs && _timeout > WatchdogTiming.MaxTimeout;
+
+    private void StartThread()
+    {
+        if (_turning == member.Life) return;
+        _turning = member.Life;
+        Again(member.Life);
     }
 
     private void Again(int life) => world.Time.After(Turn, () => member.Machine.OnRunning(() =>
@@ -132,6 +145,7 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
                 break;
             // Left running by an agent that died: nothing binds the host, so it is fed until it may be switched off.
             case { Mode: WatchdogMode.Release } when Runs:
+            case { Mode: WatchdogMode.Leave } when IsIdle:
                 Act(life, () => { if (!Refuses) _open = true; FeedOrFail(); });
                 break;
         }

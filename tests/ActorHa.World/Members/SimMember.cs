@@ -190,6 +190,7 @@ public sealed partial class SimMember : ILetterBox
         var now = Machine.Now;
         Life++;
         _runs++;
+        Watchdog.Begin();
         (Turned, Began, IsFirst, _firstOf) = (null, _world.Time.Now, _firstOf != Machine.Boot, Machine.Boot);
         Mind = new DecisionEngine(new View
         {

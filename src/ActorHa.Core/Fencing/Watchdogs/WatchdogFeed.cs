@@ -3,7 +3,7 @@ namespace ActorHa.Core;
 /// <summary>What the watchdog thread is to do.</summary>
 public enum WatchdogMode
 {
-    /// <summary>Leave the device as it is, and do not feed it.</summary>
+    /// <summary>Leave the device as it is. Feed it only if its timeout shows that an earlier agent has released it.</summary>
     Leave,
 
     /// <summary>Open and feed it unconditionally: nobody relies on it yet.</summary>

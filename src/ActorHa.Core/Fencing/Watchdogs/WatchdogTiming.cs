@@ -27,6 +27,9 @@ public static class WatchdogTiming
     /// <summary>The fraction by which the clocks of two hosts and a timer chip may differ in speed.</summary>
     public const double Drift = 0.01;
 
+    /// <summary>The longest timeout that can be configured, and so the longest that is set on an armed device.</summary>
+    public static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(5);
+
     /// <summary>Pause before the init system starts a new agent: RestartSec of ops/systemd/actorha-agent.service.</summary>
     public static readonly TimeSpan RestartPause = TimeSpan.FromMilliseconds(200);
 

@@ -116,12 +116,15 @@ public sealed class LinuxWatchdog : IWatchdogDevice
     private WatchdogFacts Completed(WatchdogFacts facts, string options) => facts with
     {
         StopsAtReboot = StopsAtReboot(),
+        Timeout = OptionalTime("timeout"),
         Pretimeout = Pretimeout(),
         IsAlarmOnly = WatchdogProtection.IsAlarmOnly(facts.Identity, options),
     };
 
     /// <summary>The pretimeout; zero if the device does not support one, and so lacks the file.</summary>
-    private TimeSpan Pretimeout() => TimeSpan.FromSeconds(int.TryParse(OptionalFact("pretimeout"), out var seconds) ? seconds : 0);
+    private TimeSpan Pretimeout() => OptionalTime("pretimeout");
+
+    private TimeSpan OptionalTime(string name) => TimeSpan.FromSeconds(int.TryParse(OptionalFact(name), out var seconds) ? seconds : 0);
 
     private string OptionalFact(string name) => File.Exists(Path.Combine(_facts, name)) ? Fact(name) : "";
 
