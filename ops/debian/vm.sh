@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # A stock Debian 13 that boots through GRUB, its initramfs and systemd in QEMU. Source it after lib.sh and debian/machine.sh.
 #   vm_root ROOT PACKAGE; (add files to ROOT); vm_disk ROOT FOLDER; vm_boot FOLDER QEMU-OPTION…; in_vm FOLDER SCRIPT; vm_halt FOLDER
 # It needs root, debootstrap, mke2fs, sfdisk, qemu-img and QEMU, but neither KVM nor a loop device. The downloaded root is kept.
