@@ -104,10 +104,15 @@ internal sealed class QDeviceControl(HypervisorOptions options)
         if (Look() is { IsLowered: true, Nodes: 1 } && mayRunAlone()) _corosync.Pvecm("expected", "1");
     }
 
+    /// <summary>Polls corosync, because a restarted QDevice votes only after it has connected to its server.</summary>
     private bool AwaitVote()
     {
-        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < options.Proxmox.CallTimeout; Thread.Sleep(Pause))
+        var began = Stopwatch.GetTimestamp();
+        while (Stopwatch.GetElapsedTime(began) < options.Proxmox.CallTimeout)
+        {
             if (Look() is { DeviceVotesHere: true }) return true;
+            Thread.Sleep(Pause);
+        }
         return false;
     }
 
