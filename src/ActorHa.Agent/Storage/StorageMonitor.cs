@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using ActorHa.Agent.Quorum;
 using ActorHa.Agent.Watching;
@@ -24,10 +25,14 @@ public sealed class StorageMonitor(
     private static readonly TimeSpan ReplicasEvery = TimeSpan.FromSeconds(5), OthersEvery = TimeSpan.FromSeconds(60);
 
     private readonly Dictionary<VmName, Look> _looks = [];
+    private readonly ConcurrentDictionary<VmName, string> _failures = new();
     private readonly UnmanagedReplicaMonitor _unmanaged = new(storage, time);
     private ImmutableSortedDictionary<VmName, DiskFacts> _facts = ImmutableSortedDictionary<VmName, DiskFacts>.Empty;
     private (ClusterState? State, (VmName, Subject)[] Vms) _subjects = (null, []);
     private long _rounds;
+
+    /// <summary>Why the last look at a VM's disks has failed, as the end of "… which lacks"; null = it has not.</summary>
+    public string? FailureOf(VmName vm) => _failures.TryGetValue(vm, out var why) ? $"storage that answers ({why})" : null;
 
     /// <summary>Checks periodically until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(Round, time, () => LookAsync(cancel), cancel, atOnce: false);
@@ -67,11 +72,26 @@ public sealed class StorageMonitor(
     private async Task<DiskFacts> LookAtAsync(VmName vm, Subject subject, CancellationToken cancel)
     {
         var definition = subject.Definition;
-        var facts = await storage.LookAtDisksAsync(vm, definition, cancel);
+        var facts = await LookAtDisksAsync(vm, definition, cancel);
         if (readModel.Now is { State: var s } && DrbdCopies.IsLeftPrimary(s, self, vm, facts))
             await storage.ReleaseDisksAsync(vm, definition, cancel);
         if (subject.Replication is null || storage is not IReplicatesDisks replicates) return facts;
         return facts with { Replication = await replicates.LookAtReplicationAsync(vm, definition, cancel) };
+    }
+
+    private async Task<DiskFacts> LookAtDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel)
+    {
+        try
+        {
+            var facts = await storage.LookAtDisksAsync(vm, definition, cancel);
+            _failures.TryRemove(vm, out _);
+            return facts;
+        }
+        catch (IOException e)
+        {
+            _failures[vm] = e.Message;
+            throw;
+        }
     }
 
     private Subject SubjectOf(ClusterState s, VmName vm, VmConfig config)

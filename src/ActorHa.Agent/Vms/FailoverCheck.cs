@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Storage;
 using ActorHa.Agent.Watching;
 using ActorHa.Core;
 using ActorHa.Ports;
@@ -41,6 +42,9 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
     /// <summary>Hears what each checked VM lacks, whenever that may have changed.</summary>
     public Action<FailoverLacksReported> Tell { get; init; } = _ => { };
 
+    /// <summary>Knows whose disks cannot be looked at. A start makes the same look, and would fail too.</summary>
+    public StorageMonitor? Storage { get; init; }
+
     /// <summary>Checks again and again, until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(Round, time, () => CheckAsync(cancel), cancel, atOnce: false);
 
@@ -60,7 +64,7 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
         var repeated = Repeated();
         foreach (var (vm, definition) in _subjects.Vms)
         {
-            var (before, disk) = (_results.GetValueOrDefault(vm), DiskClaims.Lacks(s, now.View, vm));
+            var (before, disk) = (_results.GetValueOrDefault(vm), Storage?.FailureOf(vm) ?? DiskClaims.Lacks(s, now.View, vm));
             if (before is { Missing: "" } && before.Definition == definition && disk is null && !repeated.Contains(vm)) continue;
             var missing = await VmPrerequisiteMonitor.LacksAsync(hypervisor, vm, definition, cancel);
             if (missing.Length == 0) missing = disk ?? "";

@@ -16,11 +16,12 @@ public sealed class VmModule
         agent.Alarms.Add(() => Guests.Alarms, AlarmTargets.People | AlarmTargets.Peers);
         Storage = new StorageAuthority(agent.ReadModel, agent.Commands.DecideAsync, () => MonotonicClock.System.Now);
         if (agent.Parts.Hypervisor is not { } hypervisor) return;
+        StorageMonitor? disks = null;
         if (hypervisor is IUsesStorage storage)
         {
             storage.Use(Storage);
-            agent.Jobs.Add(
-                "storage", new StorageMonitor(self, storage, agent.ReadModel, agent.Commands.Tell, TimeProvider.System).RunAsync);
+            disks = new(self, storage, agent.ReadModel, agent.Commands.Tell, TimeProvider.System);
+            agent.Jobs.Add("storage", disks.RunAsync);
         }
 
         if (hypervisor is IHasQuorumDevice device)
@@ -30,7 +31,11 @@ public sealed class VmModule
         }
 
         var prerequisites = new VmPrerequisiteMonitor(self, hypervisor, agent.ReadModel, agent.Commands.Tell, TimeProvider.System);
-        var failover = Failover = new FailoverCheck(self, hypervisor, agent.ReadModel, TimeProvider.System) { Tell = agent.Commands.Tell };
+        var failover = Failover = new FailoverCheck(self, hypervisor, agent.ReadModel, TimeProvider.System)
+        {
+            Tell = agent.Commands.Tell,
+            Storage = disks,
+        };
         var edits = new LibvirtEditFollower(
             self, () => agent.ReadModel.Now is { } now ? (now.State, now.View) : null, agent.Commands.IssueAsync, TimeProvider.System);
         agent.Jobs.Add("edited definitions", edits.RunAsync);

@@ -107,10 +107,23 @@ public sealed class LibvirtDomain
             yield return VmResource.Address(mac);
         foreach (var disk in _domain.Descendants("disk"))
             if (PlaceOf(disk.Element("source")) is { } place) yield return new(place, "disk", MayShare(disk));
-        foreach (var variables in _domain.Elements("os").Elements("nvram"))
-            if ((PlaceOf(variables.Element("source")) ?? QemuDisks.PathOf(variables.Value.Trim())) is { Length: > 0 } place)
-                yield return new(place, "UEFI variable store");
+        foreach (var place in VariableStores()) yield return new(place, "UEFI variable store");
     }
+
+    /// <summary>Where its firmware keeps its settings.</summary>
+    internal IEnumerable<string> VariableStores() =>
+        from variables in _domain.Elements("os").Elements("nvram")
+        let place = PlaceOf(variables.Element("source")) ?? QemuDisks.PathOf(variables.Value.Trim())
+        where place.Length > 0
+        select place;
+
+    /// <summary>Its own writable disks that it names by pool and volume, each with its name in <see cref="VmDisks"/>.</summary>
+    public IEnumerable<(string Disk, string Pool, string Volume)> PoolVolumes() =>
+        from source in _domain.Elements("devices").Elements("disk").Where(disk => !MayShare(disk)).Elements("source")
+        let pool = (string?)source.Attribute("pool")
+        let volume = (string?)source.Attribute("volume")
+        where pool is not null && volume is not null
+        select (PlaceOf(source)!, pool, volume);
 
     internal static bool MayShare(XElement disk)
     {

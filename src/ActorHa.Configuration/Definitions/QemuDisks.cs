@@ -21,8 +21,7 @@ public static partial class QemuDisks
     /// <summary>All disks with a path of their own, or on the network.</summary>
     public static IEnumerable<QemuDisk> Of(IReadOnlyList<string> arguments)
     {
-        var words =
-            arguments.Select((text, at) => new OptionValue(at > 0 ? QemuArgumentParser.Option(arguments[at - 1]) : "", text, at)).ToList();
+        var words = WordsOf(arguments);
         // With -snapshot a guest writes into a file of its own. That does not hold for -blockdev.
         var isSnapshot = arguments.Any(a => QemuArgumentParser.Option(a) == "-snapshot");
         var allShare = words.Exists(w =>
@@ -34,6 +33,19 @@ public static partial class QemuDisks
             foreach (var place in Places(word).Distinct()) yield return new(place, mayShare, word.At);
         }
     }
+
+    /// <summary>The images of the flash memory, where the firmware keeps its settings.</summary>
+    internal static IEnumerable<string> VariableStores(IReadOnlyList<string> arguments)
+    {
+        var words = WordsOf(arguments);
+        var nodes = words.Where(w => w.Option is "-machine" or "-M").SelectMany(w => w.Values("pflash1")).ToList();
+        nodes.AddRange([.. words.Where(w => w.Option == "-blockdev" && w.Names.Any(nodes.Contains)).SelectMany(w => w.Values("file"))]);
+        return words.Where(w => w.Option == "-pflash" || w.Values("if").Contains("pflash") || w.Names.Any(nodes.Contains))
+            .SelectMany(Places);
+    }
+
+    private static List<OptionValue> WordsOf(IReadOnlyList<string> arguments) =>
+        [.. arguments.Select((text, at) => new OptionValue(at > 0 ? QemuArgumentParser.Option(arguments[at - 1]) : "", text, at))];
 
     /// <summary>Normalises a path: <c>/dev//mapper/mail</c> becomes <c>/dev/mapper/mail</c>.</summary>
     internal static string PathOf(string file) =>

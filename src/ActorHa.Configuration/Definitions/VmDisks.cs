@@ -26,6 +26,20 @@ public static class VmDisks
         return disks;
     }
 
+    /// <summary>
+    /// The files among a VM's disks that only hold its UEFI variables. No two VMs may share one, but each host may have its own.
+    /// </summary>
+    public static DiskSet VariableStores(VmName vm, string driver, string definition)
+    {
+        var stores = driver switch
+        {
+            "libvirt" => LibvirtDomain.Read(QemuArgumentParser.Filled(definition, vm.Value), out _)?.VariableStores() ?? [],
+            "qemu" => QemuDisks.VariableStores([.. Arguments(definition).Select(word => QemuArgumentParser.Filled(word, vm.Value))]),
+            _ => [],
+        };
+        return new(stores.Where(store => store.StartsWith('/') && !store.StartsWith("/dev/", StringComparison.Ordinal)));
+    }
+
     private static IEnumerable<string> Read(string vm, string driver, string definition) => driver switch
     {
         // Proxmox VE keeps the list of volumes itself, and its driver reports them. The number stands for all of them.

@@ -9,6 +9,9 @@ public static class ProxmoxVolume
     /// <summary>The device of a volume on LINSTOR (<c>get_dev_path</c> in its plugin). Its resource's name lacks the VM's ID.</summary>
     public static string DrbdDeviceOf(string volume) => $"/dev/drbd/by-res/{NameOf(volume).Split('_')[0]}/0";
 
+    /// <summary>The device of a volume such as <c>san:0.0.1.scsi-36001</c> (<c>filesystem_path</c> in ISCSIPlugin.pm).</summary>
+    public static string LunOf(string volume) => $"/dev/disk/by-id/{NameOf(volume).Split('.', 4)[^1]}";
+
     /// <summary>Whether Proxmox takes a volume for this VM's. It goes by the name alone.</summary>
     public static bool BelongsTo(string id, string volume) =>
         NameOf(volume).Split('-') is ["vm" or "subvol", var owner, _, ..] && owner == id;

@@ -30,7 +30,7 @@ internal static class DiskAccess
             UnrecordedDisks when q.Own.Owned && RunningDisks.IsUnrecorded(s, v!, q.Own) => "its new disks are not recorded yet",
             OldMemory when q.Request!.RestoresMemory && !s.MayRestore(vm, host) =>
                 q.Say("has run since its memory was saved, so restoring it would corrupt its disks: start it without the saved memory"),
-            UnmountedShare when q.Request!.UnmountedShare is { } share => q.Say($"would write to an empty folder: {host} lacks {share}"),
+            UnmountedShare when q.Request!.UnmountedShare is { } share => q.Say($"would write to a local folder: {host} lacks {share}"),
             RequestedDisks when q.Disks is { } disks => q.Say(WhyNotOn(s, v!, vm, disks)),
             _ => null,
         };

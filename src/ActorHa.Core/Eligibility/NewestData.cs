@@ -78,9 +78,9 @@ public readonly record struct NewestData(bool? IsThere, string Reason)
     /// <summary>The same for files and devices alone, by what this host has just seen.</summary>
     internal static NewestData OfDevices(ClusterState s, VmName vm, MemberName host, DiskFacts facts)
     {
-        if (s.Vm(vm).Storage is not { } used || used.Host == host) return Yes;
+        if (s.Vm(vm).Storage is not { } used) return Yes;
         // A disk that is missing may be there a moment later, when nobody compares it any more.
-        if (used.WhichIsMissing(facts) is { } missing) return Unknown($"{host} lacks the disk {missing}");
+        if (used.Host != host && used.WhichIsMissing(facts) is { } missing) return Unknown($"{host} lacks the disk {missing}");
         return OfDevices(s, vm, host, CopyReport.From(s, vm, host, facts));
     }
 
@@ -111,20 +111,21 @@ public readonly record struct NewestData(bool? IsThere, string Reason)
 
     private static NewestData Unknown(string reason) => new(null, reason);
 
-    /// <summary>The host that wrote last has the newest data, whatever its disks are.</summary>
+    /// <summary>The host that wrote last has the newest data, as long as it has the disks that it wrote to.</summary>
     private static NewestData OfDevices(ClusterState s, VmName vm, MemberName host, CopyReport report)
     {
         var used = s.Vm(vm).Storage!;
-        if (used.Host == host) return Yes;
-        foreach (var disk in used.Identities)
-            if (report.OtherThan.Has(disk.Id))
-                return No($"{host} lacks the {disk.Name} that {used.Host} has (its own is another disk of the same name)");
+        var other = report.OtherThan.IsEmpty ? null : used.Identities.FirstOrDefault(disk => report.OtherThan.Has(disk.Id));
+        if (used.Host == host)
+            return other is null || used.IsAccepted ? Yes : No($"{other.Name} on {host} is no longer the disk that it was ({other.Id})");
+        if (other is not null) return No($"{host} lacks the {other.Name} that {used.Host} has (its own is another disk of the same name)");
         if (used.Doubts.IsEmpty && report.Doubts.IsEmpty) return Yes;
 
         var declared = s.Config.Vms.GetValueOrDefault(vm)?.SharedDevices ?? [];
         var doubts = used.Doubts.Concat(report.Doubts).Where(doubt => !declared.Contains(doubt.Name)).ToList();
         if (doubts is not [var first, ..]) return Yes;
         var devices = string.Join(',', declared.Union(doubts.Where(doubt => doubt.Remedy is null).Select(doubt => doubt.Name)));
+        if (devices.Contains(' ')) devices = $"'{devices}'";
         var remedy = first.Remedy ?? $"if all hosts reach the same device, run actorha vm set {vm} shared-devices={devices}";
         return Unknown($"{first.Name} {first.Reason}, so {host} may have other data than {used.Host} ({remedy})");
     }

@@ -26,15 +26,20 @@ public sealed record CopyReport(
     internal static CopyReport From(ClusterState s, VmName vm, MemberName host, DiskFacts facts)
     {
         if (VmStorage.OrEmpty(s, vm) is not { } used) return None;
-        var others =
-            from there in used.Identities
-            where used.Host != host
-            where facts.Identities.Any(here => here.IsExact && here.Name == there.Name && here.Id != there.Id)
-            select there.Id;
-        var doubts = VmStorage.DoubtsOf(s, facts).Where(here => used.Host != host && used.Doubts.All(there => there.Name != here.Name));
+        var isLastWriter = used.Host == host;
+        var others = isLastWriter
+            ? used.Replaced(s, vm, facts)
+            : used.Identities.Where(disk => DiskIds.Compare(disk, facts) is DiskMatch.Recreated or DiskMatch.Other);
+        var doubts = VmStorage.Recordable(s, [.. facts.Doubts, .. OnOtherShares(used, host, facts)])
+            .Where(here => !isLastWriter && used.Doubts.All(there => there.Name != here.Name));
         var stale = from copy in facts.Replicas where !copy.IsUpToDate select new StaleReplica(copy.Resource, copy.IsUsable, copy.Detail);
-        return new(s.Host(host).Joined, new(others), [.. doubts], [.. stale]);
+        return new(s.Host(host).Joined, new(others.Select(disk => disk.Id)), [.. doubts], [.. stale]);
     }
+
+    private static IEnumerable<DiskDoubt> OnOtherShares(VmStorage used, MemberName host, DiskFacts facts) =>
+        from disk in used.Identities
+        where DiskIds.Compare(disk, facts) == DiskMatch.OtherShare
+        select new DiskDoubt(disk.Name, $"is {facts.IdentityOf(disk.Name)!.Id} on {host}, not {disk.Id}", Remedy: null);
 
     /// <summary>Whether two reports say the same.</summary>
     internal bool IsLike(CopyReport other) =>

@@ -117,9 +117,10 @@ public static class DiskClaims
             return Decision.Refused($"nothing is recorded of the disks of {vm}: use actorha vm start {vm}");
         if (s.PhaseOf(vm) is VmPhase.Active or VmPhase.Stopping || (s.IsOwned(vm) && !s.Owns(host, vm)))
             return Decision.Refused($"{vm} is on {s.Vm(vm).Owner!.Host}: first run actorha vm stop {vm}");
+        var isAccepted = !storage.Identities.IsEmpty && storage.CanBeAccepted(s);
         List<Event> events =
         [
-            new VmStorageRecorded(vm, storage with { Host = host }),
+            new VmStorageRecorded(vm, storage with { Host = host, IsAccepted = isAccepted }),
             .. storage.Replicas.Names.Select(resource => new ReplicaRecorded(resource, host, PeerCopy.Outdated)),
         ];
         if (s is { IsObserving: false, Maintenance: null }) events.Add(new VmWanted(vm, true, c.Operator));

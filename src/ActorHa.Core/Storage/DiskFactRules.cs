@@ -75,7 +75,8 @@ internal static class DiskFactRules
     /// <summary>The new record of what a VM's disks are, and which host has used them last; null = it stays.</summary>
     private static (string, Event)? Record(ClusterState s, View v, VmName vm, DiskFacts facts)
     {
-        var (self, state, storage) = (v.Self, s.Vm(vm), VmStorage.Of(s, vm, v.Self, facts));
+        var (self, state) = (v.Self, s.Vm(vm));
+        var storage = VmStorage.Of(s, vm, self, facts, isInUse: HasGuest(s, v, vm));
         // An operator can accept a copy only of disks that are recorded, and a start that is refused records none.
         var hasNewReplica = storage?.Replicas.Except(state.Storage?.Replicas ?? DiskSet.Empty).IsEmpty == false;
         if (state.Waiting is not null && s.Owns(self, vm) && hasNewReplica)
@@ -85,11 +86,27 @@ internal static class DiskFactRules
         }
 
         if (!IsOfItsProcess(state, facts) || !IsLastWriter(s, v, vm)) return null;
+        var replaced = state.Storage is { } used && used.Host == self ? used.Replaced(s, vm, facts) : [];
+        if (!replaced.All(disk => MayRunOnNewDisk(s, v, vm, DiskIds.Compare(disk, facts)))) return null;
         // The look may be older than the configuration that has given the VM a recorded disk.
         var forgotten = state.Storage?.Names().Except(storage?.Names() ?? DiskSet.Empty) ?? DiskSet.Empty;
         if (!Presence.HasProcess(s, vm, self) && forgotten.Names.Any(disk => v.DisksOf(vm, s.Config.Vms[vm]).Has(disk))) return null;
         var isRecorded = VmStorage.AreAlike(storage, state.Storage) && storage?.Host == state.Storage?.Host;
         return isRecorded ? null : ($"{self} has the disks of {vm}", new VmStorageRecorded(vm, storage));
+    }
+
+    /// <summary>
+    /// Whether the guest may be writing to the disk that its last host now finds instead of the recorded one. Otherwise the record stays,
+    /// so that a host which has lost its storage does not keep the guest from those that have it.
+    /// </summary>
+    private static bool MayRunOnNewDisk(ClusterState s, View v, VmName vm, DiskMatch? match)
+    {
+        if (match is null) return false;
+        // A server can hand a mounted share over to another address.
+        if (match == DiskMatch.OtherShare && s.Owns(v.Self, vm) && s.Vm(vm).Active) return true;
+        // A process that ActorHa has started keeps the disks that it has claimed.
+        var mayBeStartedByHand = s.IsObserving || s.Maintenance is not null || s.Vm(vm).Adopted != 0;
+        return mayBeStartedByHand && HasGuest(s, v, vm);
     }
 
     /// <summary>

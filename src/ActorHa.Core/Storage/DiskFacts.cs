@@ -17,6 +17,9 @@ public sealed record DiskFacts
     /// <summary>The disks that are here, but of which nothing shows that another host has the same data.</summary>
     public ImmutableArray<DiskDoubt> Doubts { get; init; } = [];
 
+    /// <summary>The disks whose doubt is stored on the disk itself, so that each host sees it for as long as it holds.</summary>
+    public DiskSet DoubtedByAll { get; init; } = DiskSet.Empty;
+
     /// <summary>The disks of the definition that this host does not have at present.</summary>
     public DiskSet Missing { get; init; } = DiskSet.Empty;
 
@@ -34,6 +37,9 @@ public sealed record DiskFacts
 
     /// <summary>Null unless a failover from or to this host would have to wait for the storage.</summary>
     public StorageDelay? Delay { get; init; }
+
+    /// <summary>What the disk of this name is; null = it is missing, or has no identity.</summary>
+    internal DiskIdentity? IdentityOf(string disk) => Identities.FirstOrDefault(identity => identity.Name == disk);
 }
 
 /// <summary>What a disk is.</summary>

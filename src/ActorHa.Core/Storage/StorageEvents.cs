@@ -19,19 +19,28 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
     [Since("0.5.0")]
     public ImmutableArray<DiskIdentity> FormerIdentities { get; init; } = [];
 
+    /// <summary>An operator has accepted whatever disks <see cref="Host"/> has. That holds until the VM starts on them.</summary>
+    [Since("0.6.0")]
+    public bool IsAccepted { get; init; }
+
     /// <summary>
     /// The record that follows from a host's facts; null if there is nothing to know. A disk that is missing, or a DRBD resource that is
-    /// down, is not one that the VM no longer has, so what was recorded of it stays.
+    /// down, is not one that the VM no longer has, so what was recorded of it stays. A doubt that every host can see is left to each
+    /// host's own look, since a dead host could not take it back.
     /// </summary>
-    internal static VmStorage? Of(ClusterState s, VmName vm, MemberName host, DiskFacts facts)
+    internal static VmStorage? Of(ClusterState s, VmName vm, MemberName host, DiskFacts facts, bool isInUse = true)
     {
         var before = facts.Missing.IsEmpty ? null : s.Vm(vm).Storage;
         var identities = facts.Identities.AddRange(before?.Identities.Where(disk => facts.Missing.Has(disk.Name)) ?? []);
-        var doubts = DoubtsOf(s, facts).AddRange(before?.Doubts.Where(disk => facts.Missing.Has(disk.Name)) ?? []);
+        var doubts = Recordable(s, facts.Doubts)
+            .RemoveAll(disk => facts.DoubtedByAll.Has(disk.Name))
+            .AddRange(before?.Doubts.Where(disk => facts.Missing.Has(disk.Name)) ?? []);
+        var wasAccepted = s.Vm(vm).Storage is { IsAccepted: true } accepted && accepted.Host == host;
+        var staysAccepted = wasAccepted && !(isInUse && facts.Missing.IsEmpty);
         var replicas = new DiskSet(facts.Replicas.Select(copy => copy.Resource)).Union(before?.Replicas);
         // Another host's doubt needs a record of who has written last.
         var isNeeded = !identities.IsEmpty || !doubts.IsEmpty || !replicas.IsEmpty || !s.Vm(vm).Copies.IsEmpty;
-        return isNeeded ? new(host, identities, replicas) { Doubts = doubts } : null;
+        return isNeeded ? new(host, identities, replicas) { Doubts = doubts, IsAccepted = staysAccepted } : null;
     }
 
     /// <summary>The record, or else one without disks that names the VM's last host; null if it has never had one.</summary>
@@ -39,13 +48,38 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
         s.Vm(vm).Storage ?? (Trial.Of(s).Vm(vm).LastHost is { } last ? new(last, [], DiskSet.Empty) : null);
 
     /// <summary>Beside a member of 0.4.0 no device can be declared shared, so a doubt would end its failover without a remedy.</summary>
-    internal static ImmutableArray<DiskDoubt> DoubtsOf(ClusterState s, DiskFacts facts) =>
-        facts.Doubts.IsEmpty || s.AllRead(new VmCopiesReported(default, default, null)) ? facts.Doubts : [];
+    internal static ImmutableArray<DiskDoubt> Recordable(ClusterState s, ImmutableArray<DiskDoubt> doubts) =>
+        doubts.IsEmpty || s.AllRead(new VmCopiesReported(default, default, null)) ? doubts : [];
 
-    /// <summary>Whether two records name the same disks.</summary>
+    /// <summary>Whether two records say the same of the disks.</summary>
     internal static bool AreAlike(VmStorage? a, VmStorage? b) => a is null || b is null
         ? a == b
-        : a.Identities.SequenceEqual(b.Identities) && a.Replicas.Equals(b.Replicas) && a.Doubts.SequenceEqual(b.Doubts);
+        : a.Identities.SequenceEqual(b.Identities)
+            && a.Replicas.Equals(b.Replicas)
+            && a.Doubts.SequenceEqual(b.Doubts)
+            && a.IsAccepted == b.IsAccepted;
+
+    /// <summary>Whether every member reads <see cref="IsAccepted"/>.</summary>
+    internal bool CanBeAccepted(ClusterState s) => s.AllRead(new VmStorageRecorded(default, this with { IsAccepted = true }));
+
+    /// <summary>
+    /// The recorded disks under whose names <see cref="Host"/> itself now finds others. None count beside a member of 0.5.0, where no
+    /// operator could accept them.
+    /// </summary>
+    internal IEnumerable<DiskIdentity> Replaced(ClusterState s, VmName vm, DiskFacts facts)
+    {
+        return IsAccepted ? [] : Identities.Where(disk => IsReplaced(disk) && CanBeAccepted(s));
+
+        bool IsReplaced(DiskIdentity disk) => DiskIds.Compare(disk, facts) switch
+        {
+            DiskMatch.Other => true,
+            DiskMatch.OtherShare => !IsDeclared(disk),
+            null => facts.Doubts.Any(doubt => doubt.Name == disk.Name) && !IsDeclared(disk),
+            _ => false,
+        };
+
+        bool IsDeclared(DiskIdentity disk) => s.Config.Vms.GetValueOrDefault(vm)?.SharedDevices.Contains(disk.Name) == true;
+    }
 
     /// <summary>The identities of a VM's recorded disks, and of the former ones that its process still has.</summary>
     internal static IEnumerable<DiskIdentity> IdentitiesOf(VmState state) => state.Storage is { } storage

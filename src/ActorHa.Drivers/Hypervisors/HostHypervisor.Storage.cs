@@ -22,7 +22,7 @@ public sealed partial class HostHypervisor : IUsesStorage
     {
         var pid = LiveProcessesOf(vm).FirstOrDefault()?.Process.Pid ?? 0;
         if (pid > 0) _used.TryAdd(vm, definition);
-        return _storage.LookAsync(vm, () => PartsOf(vm, definition) with { Pid = pid }, cancel);
+        return _storage.LookAsync(vm, () => LocatedPartsOf(vm, definition) with { Pid = pid }, cancel);
     }
 
     /// <inheritdoc/>
@@ -56,7 +56,7 @@ public sealed partial class HostHypervisor : IUsesStorage
     private Task<StorageObstacle?> PrepareAsync(VmName vm, VmDefinition definition, CancellationToken cancel)
     {
         _used[vm] = definition;
-        return _storage.PrepareAsync(vm, () => PartsOf(vm, definition), cancel);
+        return _storage.PrepareAsync(vm, () => LocatedPartsOf(vm, definition), cancel);
     }
 
     private async Task<string?> ReleaseStorageAsync(VmName vm, CancellationToken cancel)
@@ -81,10 +81,14 @@ public sealed partial class HostHypervisor : IUsesStorage
 
     private VmStorageParts PartsOf(VmName vm, VmDefinition definition) => PartsOf(BackendOf(definition.Driver), vm, definition.Text);
 
-    private static VmStorageParts PartsOf(IGuestDefinitions? backend, VmName vm, string definition)
+    private VmStorageParts LocatedPartsOf(VmName vm, VmDefinition definition) =>
+        PartsOf(BackendOf(definition.Driver), vm, definition.Text, asksHypervisor: true);
+
+    private static VmStorageParts PartsOf(IGuestDefinitions? backend, VmName vm, string definition, bool asksHypervisor = false)
     {
         try
         {
+            if (asksHypervisor) backend?.LocateDisks(vm, definition);
             return backend?.StorageOf(vm, definition) ?? VmStorageParts.None;
         }
         catch (FormatException)

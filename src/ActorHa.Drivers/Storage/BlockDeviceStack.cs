@@ -25,6 +25,16 @@ internal sealed class BlockDeviceStack(StorageSystem system)
             : [Path.GetFileName(Path.GetDirectoryName(system.Resolve(folder))) ?? ""];
     }
 
+    /// <summary>Whether a device has lost its storage. A multipath map that is open stays when its last path has gone.</summary>
+    public bool IsOffline(string device)
+    {
+        var folder = $"/sys/class/block/{device}";
+        if (system.Read($"{folder}/device/state") is "offline" or "transport-offline") return true;
+        var isMultipath = system.Read($"{folder}/dm/uuid")?.StartsWith("mpath-", StringComparison.Ordinal) == true;
+        var parts = PartsOf(device).ToList();
+        return (isMultipath || parts.Count > 0) && parts.TrueForAll(IsOffline);
+    }
+
     /// <summary>The doubt about a disk in a file system; null = there is none.</summary>
     public DiskDoubt? DoubtAbout(string disk, Mount mount)
     {

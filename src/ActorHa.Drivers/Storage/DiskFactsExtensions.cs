@@ -15,4 +15,27 @@ internal static class DiskFactsExtensions
         delay is null || facts.Delay?.Length > delay.Length ? facts : facts with { Delay = delay };
 
     public static DiskFacts WithMissing(this DiskFacts facts, string disk) => facts with { Missing = facts.Missing.Union(new([disk])) };
+
+    /// <summary>Counts a disk as missing, whatever was found at its path.</summary>
+    public static DiskFacts Without(this DiskFacts facts, string disk) => facts.WithMissing(disk) with
+    {
+        Identities = facts.Identities.RemoveAll(found => found.Name == disk),
+        Doubts = facts.Doubts.RemoveAll(found => found.Name == disk),
+    };
+
+    /// <summary>Calls the volumes of pools by their names in the definition, since their paths may differ between hosts.</summary>
+    public static DiskFacts WithNamesOf(this DiskFacts facts, IReadOnlyList<(string Name, string? Path)> volumes)
+    {
+        if (volumes.Count == 0) return facts;
+        var absent = volumes.Where(volume => volume.Path is null).Select(volume => volume.Name);
+        return facts with
+        {
+            Identities = [.. facts.Identities.Select(disk => disk with { Name = NameOf(disk.Name) })],
+            Doubts = [.. facts.Doubts.Select(disk => disk with { Name = NameOf(disk.Name) })],
+            DoubtedByAll = new(facts.DoubtedByAll.Names.Select(NameOf)),
+            Missing = new(facts.Missing.Names.Select(NameOf).Concat(absent)),
+        };
+
+        string NameOf(string path) => volumes.FirstOrDefault(volume => volume.Path == path).Name ?? path;
+    }
 }

@@ -17,13 +17,23 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
                 facts = facts.WithMissing(path);
                 continue;
             }
+            if (IsOffline(real))
+            {
+                facts = facts.WithMissing(path).WithLack($"a working path to {path}");
+                continue;
+            }
             var identity = Of(path, real);
             if (identity is not null) facts = facts with { Identities = facts.Identities.Add(identity) };
             facts = facts.With(DoubtByStack(path, real));
             if (identity is null && NeedsIdentity(real)) facts = facts.With(new(path, "has no ID that would tell it from a copy", null));
         }
         foreach (var (name, path) in vm.OfHypervisor)
-            if (system.Resolve(path) is { } real) facts = facts.With(DoubtByStack(name, real));
+        {
+            var real = system.Resolve(path);
+            if (real is not null) facts = facts.With(DoubtByStack(name, real));
+            var isLost = real is null ? path.StartsWith("/dev/disk/", StringComparison.Ordinal) : IsOffline(real);
+            if (isLost) facts = facts.WithLack($"a working path to {name}");
+        }
         return facts;
     }
 
@@ -35,6 +45,8 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
 
     private static bool IsDevice(string real) =>
         real.StartsWith("/dev/", StringComparison.Ordinal) && !real.StartsWith("/dev/shm/", StringComparison.Ordinal);
+
+    private bool IsOffline(string real) => NeedsIdentity(real) && system.DeviceOf(real) is { } device && _stack.IsOffline(device);
 
     private DiskIdentity? Of(string path, string real)
     {

@@ -167,7 +167,8 @@ internal sealed class HostStorage
     }
 
     private DiskFacts Check(VmStorageParts parts) =>
-        _kinds.Aggregate(new DiskFacts { AsOf = Authority?.Index ?? 0 }, (facts, kind) => kind.Check(parts, facts));
+        _kinds.Aggregate(new DiskFacts { AsOf = Authority?.Index ?? 0 }, (facts, kind) => kind.Check(parts, facts))
+            .WithNamesOf(parts.Volumes);
 
     private bool Each(Action<IStorageKind> act)
     {

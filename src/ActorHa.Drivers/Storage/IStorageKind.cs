@@ -62,13 +62,16 @@ internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList
 {
     public static readonly VmStorageParts None = new([], []);
 
+    /// <summary>The disks that the definition names by a pool, each with its entry in <see cref="Paths"/>; null = it is missing.</summary>
+    public IReadOnlyList<(string Name, string? Path)> Volumes { get; init; } = [];
+
     /// <summary>The file systems that this host mounts for it.</summary>
     public IReadOnlyList<Ext4Volume> FileSystems { get; init; } = [];
 
     /// <summary>The shared disks that its hypervisor prepares itself, by their names there. They are only looked at.</summary>
     public IReadOnlyList<(string Name, string Path)> OfHypervisor { get; init; } = [];
 
-    /// <summary>The files that its hypervisor opens without a lock, and whether it opens each through the page cache.</summary>
+    /// <summary>Other files that its hypervisor opens, perhaps without a lock, and whether it uses the page cache for each.</summary>
     public IReadOnlyList<(string Path, bool IsCached)> UnlockedFiles { get; init; } = [];
 
     /// <summary>The folders that it gets from this host.</summary>
@@ -90,5 +93,13 @@ internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList
         [.. disks.Names.Where(name => name.StartsWith('/') && !name.Contains('{'))],
         disks.Names.Any(name => name.StartsWith("rbd:", StringComparison.Ordinal)) ? [.. images()] : []);
 
-    public bool IsEmpty => Paths.Count + Images.Count == 0;
+    /// <summary>The same for a managed VM. Its variable store is not compared between hosts, but a dead host may hold it open.</summary>
+    public static VmStorageParts Of(VmName vm, string driver, string definition, Func<IEnumerable<RbdImage>> images)
+    {
+        var stores = VmDisks.VariableStores(vm, driver, definition);
+        var parts = Of(VmDisks.Of(vm, driver, definition).Except(stores), images);
+        return parts with { UnlockedFiles = [.. stores.Names.Select(store => (store, IsCached: true))] };
+    }
+
+    public bool IsEmpty => Paths.Count + Images.Count + Volumes.Count == 0;
 }

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Storage;
 using ActorHa.Agent.Tests.Fencing;
 using ActorHa.Agent.Vms;
 using ActorHa.Core;
@@ -103,6 +104,28 @@ public sealed class FailoverCheckTests
         Assert.Equal(["lists: ", "mail: the bridge br7"], told!.Missing.Select(vm => $"{vm.Key}: {vm.Value}"));
     }
 
+    [Fact]
+    public async Task A_look_at_the_disks_that_fails_is_an_alarm_until_one_succeeds()
+    {
+        var disks = new FailingStorage { Error = "lvs exited with code 5" };
+        var monitor = new StorageMonitor(Self, disks, _readModel, _ => { }, _time);
+        var check = new FailoverCheck(Self, new Looking(_lacks, _asked), _readModel, _time) { Storage = monitor };
+        Runs("mail", Movable);
+        await RoundAsync();
+        await RoundAsync();
+        Assert.Contains(disks.Error, Assert.Single(check.Alarms).Because);
+        disks.Error = null;
+        await RoundAsync();
+        Assert.Empty(check.Alarms);
+
+        async Task RoundAsync()
+        {
+            await monitor.LookAsync(CancellationToken.None);
+            await check.CheckAsync(CancellationToken.None);
+            _time.Advance(TimeSpan.FromSeconds(5));
+        }
+    }
+
     private void Runs(string name, VmConfig config, MemberName? on = null, bool isWanted = true)
     {
         var (vm, host) = (new VmName(name), on ?? Owner);
@@ -119,6 +142,18 @@ public sealed class FailoverCheckTests
             await _check.CheckAsync(CancellationToken.None);
             _time.Advance(TimeSpan.FromSeconds(5));
         }
+    }
+
+    private sealed class FailingStorage : IUsesStorage
+    {
+        public string? Error { get; set; }
+
+        public Task<DiskFacts> LookAtDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
+            Error is null ? Task.FromResult(DiskFacts.None) : throw new IOException(Error);
+
+        public void Use(IStorageAuthority authority) => throw new NotSupportedException();
+
+        public Task<ReplicaCopy?> LookAtReplicaAsync(string resource, CancellationToken cancel) => throw new NotSupportedException();
     }
 
     /// <summary>Only looks: whatever else is asked of it is a mistake.</summary>

@@ -51,6 +51,41 @@ public sealed class NewestDataTests
         c.Commands(Claim(c, new() { Missing = new([Image.Name]) })).ThenNothing("rainbowdash lacks the disk /a.img");
     }
 
+    [Theory]
+    [InlineData("naa.1", true, "naa.2", true, false)]
+    [InlineData("192.0.2.9:/a.img", false, "inode 2", true, false)]
+    [InlineData("192.0.2.9:/a.img", false, "192.0.2.7:/a.img", false, false)]
+    [InlineData("inode 1", true, "192.0.2.9:/a.img", false, false)]
+    [InlineData("inode 1", true, "inode 2", true, true)]
+    public void Only_a_restored_image_replaces_the_recorded_disk(string was, bool wasExact, string id, bool isExact, bool counts)
+    {
+        var c = With(new(A, [new("/a.img", was, wasExact)], DiskSet.Empty)).And(new VmWanted(Mail, false, "ann")).Released(Mail);
+        var facts = new DiskFacts { Identities = [new("/a.img", id, isExact)] };
+        Assert.False(NewestData.OfDevices(c.State, Mail, B, facts).IsYes);
+        Looks(c.As(A), facts).Settle();
+        Assert.Equal(counts, NewestData.Of(c.State, Mail, A).IsYes);
+        Assert.Equal(counts ? id : was, Assert.Single(c.State.Vm(Mail).Storage!.Identities).Id);
+    }
+
+    [Fact]
+    public void An_operators_acceptance_of_other_disks_ends_with_the_start()
+    {
+        var s = With(new(A, [Image], DiskSet.Empty) { IsAccepted = true }).State;
+        var facts = new DiskFacts { Identities = [Image with { Id = "naa.2" }] };
+        Assert.True(NewestData.OfDevices(s, Mail, A, facts).IsYes);
+        Assert.True(VmStorage.Of(s, Mail, A, facts, isInUse: false)!.IsAccepted);
+        Assert.False(VmStorage.Of(s, Mail, A, facts)!.IsAccepted);
+    }
+
+    [Fact]
+    public void Beside_a_member_of_0_5_0_the_last_host_starts_on_any_disk()
+    {
+        var s = With(new(A, [Image], DiskSet.Empty)).State;
+        var older = AgentRun.Of(new Version(0, 5, 0), "older");
+        s = s with { Needs = older.Version, Agents = s.Agents.SetItem(W, older) };
+        Assert.True(NewestData.OfDevices(s, Mail, A, new() { Identities = [Image with { Id = "naa.2" }] }).IsYes);
+    }
+
     [Fact]
     public void A_look_that_misses_disks_keeps_them_in_the_record()
     {

@@ -16,7 +16,7 @@ public sealed class StorageFactTests
         var c = Used("inode 1").And(new VmReleased(Mail, E(1), false), new VmAssigned(Mail, B, I(1), E(5)));
         Assert.True(Claim(c, Mail, new("/a.img", "inode 2", true)) is { Acts: false, IsAlreadySo: false, IsTemporary: false });
         Assert.True(Claim(c, Mail, new("/a.img", "inode 1", true)).IsAlreadySo);
-        Assert.True(Claim(c, Mail, new("/a.img", "server:/a.img", false)).Acts);
+        Assert.True(Claim(c, Mail, new("/a.img", "server:/a.img", false)) is { Acts: false, IsAlreadySo: false });
         Assert.True(Claim(c.After(new UseCopy(Mail, B, "ann")), Mail, new("/a.img", "inode 2", true)).Acts);
     }
 

@@ -52,6 +52,24 @@ public sealed class DomainNeedsTests
     }
 
     [NeedsFact(Virsh.Programs, root: true)]
+    public async Task A_volume_of_a_pool_is_examined_like_its_file_and_a_variable_store_is_no_disk()
+    {
+        await using var bench = new LibvirtBench();
+        var (agent, daemon, pool) = (bench.Agent(), bench.Daemon, $"{bench.Daemon.Dir}/pool");
+        const string name = "mail.raw in the pool images";
+        var domain = Domain.Empty("<disk type='volume'><source pool='images' volume='mail.raw'/></disk>")
+            .Replace("</os>", "<nvram>/var/lib/libvirt/qemu/nvram/mail_VARS.fd</nvram></os>");
+        Assert.Equal(name, Assert.Single((await agent.LookAtDisksAsync(bench.Vm, new("libvirt", domain), None)).Missing.Names));
+
+        await daemon.VirshAsync("pool-create-as", "images", "dir", "--target", Directory.CreateDirectory(pool).FullName);
+        await daemon.VirshAsync("vol-create-as", "images", "mail.raw", "1M");
+        var byPool = await agent.LookAtDisksAsync(bench.Vm, new("libvirt", domain), None);
+        var byPath = await agent.LookAtDisksAsync(bench.Vm, new("libvirt", Domain.Empty(Domain.Disk($"{pool}/mail.raw"))), None);
+        Assert.Equal(Assert.Single(byPath.Identities) with { Name = name }, Assert.Single(byPool.Identities));
+        Assert.Empty(byPool.Missing.Names);
+    }
+
+    [NeedsFact(Virsh.Programs, root: true)]
     public async Task Pools_networks_and_secrets_are_missing_until_libvirt_could_use_them()
     {
         await using var bench = new LibvirtBench();

@@ -13,7 +13,10 @@ internal sealed class ScriptedHost : StorageSystem, IStorageAuthority
 
     public ScriptedHost() => Storage = new(this, _ => { }) { Authority = this };
 
-    public HostStorage Storage { get; }
+    public HostStorage Storage { get; private set; }
+
+    /// <summary>The paths that libvirt gives for the volumes of its pools.</summary>
+    public Dictionary<string, string?> Volumes { get; } = [];
 
     public Dictionary<string, string> Files { get; } = [];
 
@@ -61,6 +64,9 @@ internal sealed class ScriptedHost : StorageSystem, IStorageAuthority
         Steps.Add("claim");
         return Task.FromResult(new AnswerCommand(0, AllowsStart, "", Index));
     }
+
+    /// <summary>Drops the answers that the drivers keep for some seconds.</summary>
+    public void Forget() => Storage = new(this, _ => { }) { Authority = this };
 
     public void HasDevice(string path, string name, params (string File, string Text)[] files)
     {

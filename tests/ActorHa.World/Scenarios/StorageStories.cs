@@ -22,6 +22,8 @@ internal static class StorageStories
             case "attach": drbd.ForEach(one => one.Attach(w.Member)); break;
             case "namesakes": world.Storage.Namesakes.Add(new(world, w[1], w.Is(2, "with-id", "without-id"))); break;
             case "anonymous-device": world.Storage.Namesakes.Add(new(world, w[1], hasId: false) { IsShared = true }); break;
+            case "share" when w.Is(2, "unmounted", "mounted"): world.Storage.Unmounted.Add(w.Member); break;
+            case "share": world.Storage.Unmounted.Remove(w.Member); break;
             case "people-start": People.Start(world, w.Member, new(w[2])); break;
             case "expect" when w[1] == "writes": w.Expect(drbd.TrueForAll(one => one.TakesWritesOn(w.MemberAt(2)))); break;
             case "expect" when w[1] == "member":

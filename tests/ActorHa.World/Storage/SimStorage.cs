@@ -29,6 +29,9 @@ public sealed class SimStorage(WorldModel world)
     /// <summary>The disks of which each host has its own.</summary>
     public List<SimNamesake> Namesakes { get; } = [];
 
+    /// <summary>The hosts that have old local images under the names of the shared disks, because their share is not mounted.</summary>
+    public HashSet<SimMember> Unmounted { get; } = [];
+
     /// <summary>The VMs that are replicated at intervals.</summary>
     public SimZfs Zfs { get; } = new(world);
 

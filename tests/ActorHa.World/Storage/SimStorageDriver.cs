@@ -23,7 +23,7 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
         var facts = new DiskFacts
         {
             AsOf = member.Mind?.State.Index ?? 0,
-            Identities = [.. shared.Names.Select(disk => new DiskIdentity(disk, SimStorage.IdOf(disk), IsExact: true))],
+            Identities = [.. shared.Names.Select(disk => new DiskIdentity(disk, IdOf(disk), IsExact: true))],
             Replicas = [.. ReplicasOf(disks).Select(replica => replica.CopyOn(member)).OfType<ReplicaCopy>()],
             Clients = Storage.Lease == TimeSpan.Zero ? [] : [Storage.ClientOf(member.Machine)],
         };
@@ -91,6 +91,9 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
     {
         foreach (var replica in ReplicasOf(_used.GetValueOrDefault(vm) ?? Storage.Configured(vm) ?? DiskSet.Empty)) replica.Demote(member);
     }
+
+    private string IdOf(string disk) =>
+        Storage.Unmounted.Contains(member) ? $"{DiskIds.LocalFile}{disk} of {member.Name}" : SimStorage.IdOf(disk);
 
     private IEnumerable<SimReplica> ReplicasOf(DiskSet disks) => Storage.Replicas.Where(replica => disks.Has(replica.Name));
 

@@ -50,9 +50,20 @@ internal interface IGuestDefinitions
     LiveDisks? DisksOf(VmName vm) => null;
 
     /// <summary>The disks that a VM writes to: as paths on this host where they have one. May be stuck.</summary>
-    IEnumerable<string> DiskPaths(VmName vm, VmConfig config) => VmDisks.Of(vm, config).Names;
+    IEnumerable<string> DiskPaths(VmName vm, VmConfig config) =>
+        VmDisks.Of(vm, config).Except(VmDisks.VariableStores(vm, config.Driver, config.Definition)).Names;
 
     /// <summary>The disks for which the hypervisor leaves something to ActorHa's storage drivers. May be stuck.</summary>
     /// <exception cref="FormatException">The definition cannot be read.</exception>
     VmStorageParts StorageOf(VmName vm, string definition) => VmStorageParts.None;
+
+    /// <summary>
+    /// Asks the hypervisor for the paths that only it knows, for later calls of <see cref="StorageOf"/>. Stops and hooks use that too, and
+    /// must not wait for a daemon. May be stuck.
+    /// </summary>
+    /// <exception cref="IOException">The hypervisor does not answer.</exception>
+    /// <exception cref="FormatException">The definition cannot be read.</exception>
+    void LocateDisks(VmName vm, string definition)
+    {
+    }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Storage;
@@ -7,12 +8,37 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 // This part describes a domain's disks to the storage drivers.
 internal sealed partial class LibvirtBackend
 {
+    /// <summary>Where libvirt last said that each volume of a pool is; null = this host does not have it.</summary>
+    private readonly ConcurrentDictionary<string, string?> _volumePaths = new();
+
     /// <inheritdoc/>
-    public VmStorageParts StorageOf(VmName vm, string definition)
+    public VmStorageParts StorageOf(VmName vm, string definition) => StorageOf(vm, definition, _host, _volumePaths) with { KeyOf = KeyOf };
+
+    /// <summary>A domain's disks on a host whose pools have their volumes at these paths.</summary>
+    internal static VmStorageParts StorageOf(VmName vm, string definition, MemberName host, IReadOnlyDictionary<string, string?> paths)
     {
-        var domain = DomainXmlBuilder.Read(definition, vm, _host, Epoch.None);
-        var parts = VmStorageParts.Of(VmDisks.Of(vm, Driver, definition), () => RbdImage.InDomain(domain));
-        return parts with { KeyOf = KeyOf, Folders = [.. DomainPrerequisites.Folders(domain)] };
+        var domain = DomainXmlBuilder.Read(definition, vm, host, Epoch.None);
+        var parts = VmStorageParts.Of(vm, "libvirt", definition, () => RbdImage.InDomain(domain));
+        // QEMU reaches the volumes of a Ceph or Gluster pool through the network, and they have no path on the host.
+        var volumes = LibvirtDomain.Of(domain).PoolVolumes()
+            .Select(volume => (volume.Disk, Path: paths.GetValueOrDefault(volume.Disk)))
+            .Where(volume => volume.Path is null or ['/', ..])
+            .ToList();
+        return parts with
+        {
+            Paths = [.. parts.Paths.Union(volumes.Select(volume => volume.Path).OfType<string>())],
+            Volumes = volumes,
+            Folders = [.. DomainPrerequisites.Folders(domain)],
+        };
+    }
+
+    /// <inheritdoc/>
+    public void LocateDisks(VmName vm, string definition)
+    {
+        var volumes = LibvirtDomain.Of(DomainXmlBuilder.Read(definition, vm, _host, Epoch.None)).PoolVolumes().ToList();
+        if (volumes.Count == 0) return;
+        using var connection = LibvirtConnection.Open(_options.Uri);
+        foreach (var (disk, pool, volume) in volumes) _volumePaths[disk] = connection.Volume(pool, volume).Path;
     }
 
     private string? KeyOf(RbdImage image)

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
@@ -49,7 +50,7 @@ internal static class RootSquashFileAccess
     {
         if (Statx(CurrentDirectory, path, 0, BasicFields | BirthField, out var status) != 0 || (status.Fields & BirthField) == 0)
             return null;
-        return $"inode {status.Inode} of {status.BirthSeconds}.{status.BirthNanoseconds:000000000}";
+        return $"{DiskIds.LocalFile}{status.Inode} of {status.BirthSeconds}.{status.BirthNanoseconds:000000000}";
     }
 
     /// <summary>Looks at a file without opening it; 0, or why it cannot be seen.</summary>

@@ -133,7 +133,7 @@ internal sealed class QemuBackend : IHypervisorBackend
     public VmStorageParts StorageOf(VmName vm, string definition)
     {
         var arguments = QemuCommandLine.Build(PlanOf(vm, default), definition);
-        var parts = VmStorageParts.Of(VmDisks.Of(vm, Driver, definition), () => RbdImage.InArguments(arguments));
+        var parts = VmStorageParts.Of(vm, Driver, definition, () => RbdImage.InArguments(arguments));
         return parts with { Folders = [.. QemuPrerequisites.Folders(arguments)] };
     }
 

@@ -7,12 +7,20 @@ namespace ActorHa.Drivers.Storage.Folders;
 /// <param name="MayBeShared">False if the guest stays on its host because of it.</param>
 internal sealed record HostFolder(string Path, bool MayBeShared = true);
 
-/// <summary>Folders that guests get from their host. An unmounted share leaves a folder, and a guest would write to that.</summary>
+/// <summary>
+/// Folders that hold guests' disks, or that guests get from their host. An unmounted share leaves a folder, perhaps with old images in it,
+/// and a guest would write to that.
+/// </summary>
 internal sealed class FolderStorage(StorageSystem system) : IStorageKind
 {
     public DiskFacts Check(VmStorageParts vm, DiskFacts facts)
     {
-        if (Unmounted(vm) is { } share) return facts.WithLack(share);
+        if (Unmounted(vm) is { } share)
+        {
+            // A file below a mount point is not the VM's disk, unless somebody has started the guest on it.
+            foreach (var path in vm.Paths.Where(path => vm.Pid == 0 && Unmounted(vm, [path]) is not null)) facts = facts.Without(path);
+            return facts.WithLack(share);
+        }
         // Nothing says where this host should have mounted a share, as when it was never set up here.
         foreach (var folder in vm.Folders.Where(folder => folder.MayBeShared && IsEmptyAndLocal(folder.Path)))
             facts = facts.With(new(folder.Path, "is an empty local folder", "mount its share there, or list it in shared-devices"));
@@ -24,16 +32,19 @@ internal sealed class FolderStorage(StorageSystem system) : IStorageKind
         if (Unmounted(vm) is { } share) throw new IOException($"this host lacks {share}");
     }
 
-    /// <summary>The first share that should hold one of the folders and is not mounted, as the end of "… lacks"; null = none.</summary>
-    public string? Unmounted(VmStorageParts vm)
+    /// <summary>The first share that should hold a disk or a folder and is not mounted, as the end of "… lacks"; null = none.</summary>
+    public string? Unmounted(VmStorageParts vm) =>
+        Unmounted(vm, [.. vm.Paths, .. vm.OfHypervisor.Select(disk => disk.Path), .. vm.Folders.Select(folder => folder.Path)]);
+
+    private string? Unmounted(VmStorageParts vm, List<string> paths)
     {
-        if (vm.Folders.Count == 0) return null;
+        if (paths.Count == 0) return null;
         var named = vm.MountPoints.Concat(InFstab()).Concat(InUnits());
         var points = named.Select(point => point.TrimEnd('/')).Where(point => point.StartsWith('/')).ToList();
-        foreach (var folder in vm.Folders.Select(folder => folder.Path))
+        foreach (var path in paths)
         {
-            var real = system.Resolve(folder) ?? folder;
-            var above = points.Where(point => Mount.Holds(point, folder) || Mount.Holds(point, real));
+            var real = system.Resolve(path) ?? path;
+            var above = points.Where(point => Mount.Holds(point, path) || Mount.Holds(point, real));
             if (above.FirstOrDefault(point => !IsMounted(point, real)) is { } point) return $"the share at {point} (it is not mounted)";
         }
         return null;

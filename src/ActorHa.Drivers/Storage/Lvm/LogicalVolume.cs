@@ -15,6 +15,9 @@ internal sealed record LogicalVolume(string Id, string Attributes, string GroupA
     /// <summary>Some of its extents are on a physical volume that this host does not have.</summary>
     public bool IsPartial => Attributes[8] == 'p';
 
+    /// <summary>It is a snapshot, or has one.</summary>
+    public bool HasSnapshot => Attributes[6] == 's';
+
     /// <summary>Reads all volumes, by <c>VG/LV</c>. Each segment of a volume has a line.</summary>
     public static Dictionary<string, LogicalVolume> Parse(string text)
     {

@@ -13,6 +13,9 @@ internal sealed partial class LvmStorage(StorageSystem system) : IStorageKind
     private static readonly string[] NoGroups = ["disk", "drbd", "rbd", "md", "shm", "block", "zvol"];
 
     private readonly ExpiringCache<Dictionary<string, LogicalVolume>> _volumes = new(system.Time, ListHolds, ListHolds);
+
+    /// <summary>For a volume that the older list lacks, since another host may just have created it.</summary>
+    private readonly ExpiringCache<Dictionary<string, LogicalVolume>> _recent = new(system.Time, TimeSpan.FromSeconds(3), TimeSpan.Zero);
     private readonly BlockDeviceStack _stack = new(system);
 
     /// <summary>Whether a start would activate what is missing at this path.</summary>
@@ -35,7 +38,10 @@ internal sealed partial class LvmStorage(StorageSystem system) : IStorageKind
             }
         }
         foreach (var (disk, path) in vm.OfHypervisor)
-            if (NameOf(path) is { } name && TryFind(name) is { } volume) facts = Judge(disk, volume, facts);
+        {
+            if ((ActiveName(path) ?? InactiveName(path)) is not { } name) continue;
+            facts = TryFind(name) is { } volume ? Judge(disk, volume, facts) : facts.WithLack($"the volume {name} (lvs does not list it)");
+        }
         return facts with { Identities = [.. facts.Identities.OrderBy(disk => disk.Name, StringComparer.Ordinal)] };
     }
 
@@ -53,10 +59,13 @@ internal sealed partial class LvmStorage(StorageSystem system) : IStorageKind
         _ => null,
     };
 
-    private DiskFacts Judge(string disk, LogicalVolume volume, DiskFacts facts) => facts
-        .With(volume.DoubtAs(disk))
-        .With(_stack.DoubtAbout(disk, volume.PhysicalVolumes.Select(system.DeviceOf).OfType<string>()))
-        .WithLack(volume.IsPartial ? $"a physical volume of {disk}" : null);
+    private DiskFacts Judge(string disk, LogicalVolume volume, DiskFacts facts)
+    {
+        facts = facts.With(_stack.DoubtAbout(disk, volume.PhysicalVolumes.Select(system.DeviceOf).OfType<string>()));
+        var isOnlySnapshot = volume.HasSnapshot && facts.Doubts.All(doubt => doubt.Name != disk);
+        if (isOnlySnapshot) facts = facts with { DoubtedByAll = facts.DoubtedByAll.Union(new([disk])) };
+        return facts.With(volume.DoubtAs(disk)).WithLack(volume.IsPartial ? $"a physical volume of {disk}" : null);
+    }
 
     /// <summary>
     /// Activates or refreshes volumes. Without a refresh, an active volume keeps its old extents after another host has moved its data.
@@ -80,7 +89,9 @@ internal sealed partial class LvmStorage(StorageSystem system) : IStorageKind
     private string? InactiveName(string path) => NameOf(path) is { } name && system.Resolve(path) is null ? name : null;
 
     /// <exception cref="IOException">LVM does not say.</exception>
-    private LogicalVolume? Find(string name) => _volumes.Get("", List).GetValueOrDefault(name);
+    private LogicalVolume? Find(string name) => _volumes.Get("", Recent).GetValueOrDefault(name) ?? Recent().GetValueOrDefault(name);
+
+    private Dictionary<string, LogicalVolume> Recent() => _recent.Get("", List);
 
     /// <summary>For a path that may only look like a volume's, on a host that may have no LVM.</summary>
     private LogicalVolume? TryFind(string name)
