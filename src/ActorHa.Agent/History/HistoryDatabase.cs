@@ -3,8 +3,8 @@ using System.Data.Common;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// A member's archive of the journal, in an SQLite file or a PostgreSQL schema. Its content authorises nothing, so it may be lost,
-/// damaged or discarded at any time.
+/// A member's archive of the journal, in an SQLite file or a PostgreSQL schema. Its content authorises nothing, but it is the only
+/// record of old entries, so it is never deleted.
 /// </summary>
 public abstract class HistoryDatabase
 {
@@ -36,9 +36,15 @@ public abstract class HistoryDatabase
     internal virtual bool IsDamage(Exception fault) => false;
 
     /// <summary>Creates the file or schema if it is missing.</summary>
-    /// <param name="check">Whether to read the whole database, and discard it if it is corrupt.</param>
-    /// <returns>Why the database was discarded; null = it was not.</returns>
+    /// <param name="check">Whether to read the whole database, and set it aside if it is corrupt.</param>
+    /// <returns>Why the database was set aside, and where; null = it was not.</returns>
     internal abstract string? Prepare(bool check);
+
+    /// <summary>Moves all tables to a place of their own, where they can still be queried, and returns its name.</summary>
+    internal abstract string SetAside(DbConnection connection);
+
+    /// <summary>The present time, as part of a name.</summary>
+    protected static string Now => FormattableString.Invariant($"{DateTime.UtcNow:yyyyMMdd-HHmmss}");
 
     /// <summary>Converts a timestamp into the value for its column.</summary>
     internal abstract object TimestampValue(DateTimeOffset at);

@@ -3,8 +3,8 @@ using System.Data.Common;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// Creates the history database's tables. Akka.Persistence.Sql would create its own only when it starts, but a discarded database must be
-/// rebuilt while the agent runs.
+/// Creates the history database's tables. Akka.Persistence.Sql would create its own only when it starts, but a new database may be
+/// needed while the agent runs.
 /// </summary>
 internal static class HistorySchema
 {
@@ -36,12 +36,8 @@ internal static class HistorySchema
     /// <summary>Creates the tables that are missing.</summary>
     public static void Make(HistoryDatabase database, DbConnection connection) => connection.Execute(Typed(database, Kept));
 
-    /// <summary>Drops all tables.</summary>
-    public static void Drop(DbConnection connection)
-    {
-        foreach (var table in new[] { HistoryTable.Name, "journal", "snapshot", "about" })
-            connection.Execute($"drop table if exists {table}");
-    }
+    /// <summary>All tables.</summary>
+    public static IReadOnlyList<string> Tables => [HistoryTable.Name, "journal", "snapshot", "about"];
 
     /// <summary>Reads a value of the metadata.</summary>
     public static string? About(DbConnection connection, string name) =>

@@ -12,7 +12,7 @@ namespace ActorHa.Agent.History;
 /// so nothing waits or is buffered for it, and it catches up after a full disk, a database outage or a first start. It decides nothing.
 /// </summary>
 /// <param name="database">The history database.</param>
-/// <param name="cluster">The cluster's name. A database of another cluster is discarded.</param>
+/// <param name="cluster">The cluster's name. A database of another cluster is set aside.</param>
 /// <param name="actors">The actor system for the writer.</param>
 /// <param name="journal">Where entries are read.</param>
 /// <param name="readModel">Says how far the decision loop has read.</param>
@@ -99,7 +99,7 @@ public sealed class JournalArchiver(
     /// <summary>Archives until something fails, or the database is deleted.</summary>
     private async Task KeepAsync(CancellationToken cancel)
     {
-        if (database.Prepare(_check) is { } damage) HistoryLog.ThrownAway(log, database.Name, damage);
+        if (database.Prepare(_check) is { } damage) HistoryLog.BeginsAnew(log, database.Name, damage);
         _check = false;
         using var connection = database.Open();
         Make(connection);
@@ -112,7 +112,7 @@ public sealed class JournalArchiver(
                 await WaitForCalmAsync(cancel);
             }
 
-            HistoryLog.ThrownAway(log, database.Name, "its file was deleted");
+            HistoryLog.BeginsAnew(log, database.Name, "its file was deleted");
             NoteArchived(JournalHead.Empty);
         }
         finally
@@ -157,7 +157,7 @@ public sealed class JournalArchiver(
         catch (JournalMismatchException e)
         {
             await CloseAsync();
-            ThrowAway(connection, e.Message);
+            SetAside(connection, e.Message);
             Wake();
         }
         catch (JournalUnavailableException)
@@ -178,16 +178,16 @@ public sealed class JournalArchiver(
     {
         HistorySchema.Make(database, connection);
         if (HistorySchema.About(connection, ClusterNote) is { } other && other != cluster)
-            ThrowAway(connection, $"it belongs to cluster {other}");
+            SetAside(connection, $"it belongs to cluster {other}");
         HistorySchema.Note(connection, ClusterNote, cluster);
         _history.Make(connection);
     }
 
-    private void ThrowAway(DbConnection connection, string why)
+    private void SetAside(DbConnection connection, string why)
     {
-        HistoryLog.ThrownAway(log, database.Name, why);
         NoteArchived(JournalHead.Empty);
-        HistorySchema.Drop(connection);
+        var place = database.SetAside(connection);
+        HistoryLog.BeginsAnew(log, database.Name, $"{why}; the earlier history is kept in {place}");
         Make(connection);
     }
 
@@ -242,6 +242,6 @@ internal static partial class HistoryLog
     [LoggerMessage(604, LogLevel.Information, "the history database holds the state after entry {Index}")]
     public static partial void Holds(ILogger log, long index);
 
-    [LoggerMessage(602, LogLevel.Warning, "the history database in {Place} is discarded and rebuilt: {Why}")]
-    public static partial void ThrownAway(ILogger log, string place, string why);
+    [LoggerMessage(602, LogLevel.Warning, "the history database in {Place} begins anew: {Why}")]
+    public static partial void BeginsAnew(ILogger log, string place, string why);
 }

@@ -56,6 +56,15 @@ public sealed class PostgresHistory : HistoryDatabase
         return null;
     }
 
+    internal override string SetAside(DbConnection connection)
+    {
+        var schema = NameOf($"{_schema}.{Now}");
+        var moves = HistorySchema.Tables.Select(table => $"alter table if exists {table} set schema \"{schema}\";");
+        // The statements of one command are one transaction.
+        connection.Execute($"create schema \"{schema}\"; {string.Concat(moves)}");
+        return $"the schema {schema}";
+    }
+
     /// <inheritdoc/>
     protected override DbConnection Make() => new NpgsqlConnection(ConnectionString);
 

@@ -55,18 +55,35 @@ public sealed class SqliteHistory : HistoryDatabase
     {
         var damage = check && Exists ? Damage() : null;
         if (damage is not null || (_wasPrepared && IsGone)) Delete();
-        // Only root may read the file, because entries contain VM definitions. SQLite's auxiliary files inherit its mode.
-        var create = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows()) create.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using (new FileStream(_path, create))
-        {
-            // An empty file is an empty database.
-        }
+        Create(_path);
         using var connection = Open();
         // With a write-ahead log, readers do not wait for the writer. The setting is stored in the file.
         connection.Execute("pragma journal_mode = wal");
         _wasPrepared = true;
-        return damage;
+        return damage is null ? null : $"{damage}; the file is kept as {_path}.damaged";
+    }
+
+    /// <summary>The file is copied and then emptied, because the persistence plugin keeps it open.</summary>
+    internal override string SetAside(DbConnection connection)
+    {
+        var copy = Path.Combine(Path.GetDirectoryName(_path)!, $"history-{Now}.db");
+        var unfinished = $"{_path}.copy";
+        File.Delete(unfinished);
+        Create(unfinished);
+        connection.Execute("vacuum into @file", ("file", unfinished));
+        using (var written = File.OpenWrite(unfinished)) written.Flush(flushToDisk: true);
+        File.Move(unfinished, copy);
+        foreach (var table in HistorySchema.Tables) connection.Execute($"drop table if exists {table}");
+        return copy;
+    }
+
+    /// <summary>Only root may read the file, because entries contain VM definitions. SQLite's auxiliary files inherit its mode.</summary>
+    private static void Create(string path)
+    {
+        var create = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows()) create.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        // An empty file is an empty database.
+        new FileStream(path, create).Dispose();
     }
 
     /// <inheritdoc/>
@@ -93,7 +110,9 @@ public sealed class SqliteHistory : HistoryDatabase
         using (var idle = new SqliteConnection(ConnectionString)) SqliteConnection.ClearPool(idle);
 
         // The journal no longer has the oldest entries, so a person may want to salvage them.
-        if (Exists) File.Move(_path, _path + ".damaged", overwrite: true);
+        var damaged = $"{_path}.damaged";
+        if (!IsGone && File.Exists(damaged)) File.Move(damaged, $"{damaged}-before-{Now}");
+        if (!IsGone) File.Move(_path, damaged);
         foreach (var part in new[] { "", "-wal", "-shm", "-journal" }) File.Delete(_path + part);
     }
 }

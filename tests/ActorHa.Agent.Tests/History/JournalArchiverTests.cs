@@ -114,7 +114,7 @@ public sealed class JournalArchiverTests : IDisposable
     [InlineData("another cluster's")]
     [InlineData("another journal's")]
     [InlineData("of a longer journal")]
-    public async Task A_database_of_another_journal_is_discarded(string what)
+    public async Task A_database_of_another_journal_is_set_aside_and_can_still_be_read(string what)
     {
         var first = new CopyBench(_file).Start(what == "another cluster's" ? "elsewhere" : "pony");
         await (await first.WriteAsync(120)).CopiedAsync();
@@ -125,6 +125,9 @@ public sealed class JournalArchiverTests : IDisposable
         await second.Start().CopiedAsync();
         Assert.Equal(entries, Count("journal"));
         Assert.Equal(entries, Count("history"));
+        using var earlier = new SqliteConnection($"Data Source={Assert.Single(Directory.GetFiles(_folder.Path, "history-*.db"))}");
+        earlier.Open();
+        Assert.Equal(120, earlier.Scalar<long>("select count(*) from history"));
     }
 
     /// <summary>Entries that a restore has removed stay in the history.</summary>

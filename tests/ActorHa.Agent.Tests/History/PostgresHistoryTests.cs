@@ -8,6 +8,21 @@ namespace ActorHa.Agent.Tests.History;
 public sealed class PostgresHistoryTests
 {
     [PostgresFact]
+    public async Task The_history_of_an_earlier_cluster_is_set_aside_in_a_schema_of_its_own()
+    {
+        using var server = new PostgresServer();
+        server.Start();
+        await using (var first = new CopyBench(Of(server, "applejack")).Start()) await (await first.WriteAsync(120)).CopiedAsync();
+        await using var second = new CopyBench(Of(server, "applejack"));
+        await second.WriteAsync(60);
+        await second.Start().CopiedAsync();
+        using var connection = second.Database.Open();
+        var schema = connection.Scalar<string>("select nspname::text from pg_namespace where nspname like '%.applejack.%'");
+        Assert.Equal(120, connection.Scalar<long>($"select count(*) from \"{schema}\".history"));
+        Assert.Equal(60, connection.Scalar<long>("select count(*) from history"));
+    }
+
+    [PostgresFact]
     public async Task A_history_on_a_server_continues_behind_deleted_entries()
     {
         using var server = new PostgresServer();
