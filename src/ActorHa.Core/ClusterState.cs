@@ -49,6 +49,10 @@ public sealed record ClusterState
     [Since("0.5.0")]
     public ImmutableSortedSet<MemberName> Lost { get; init; } = [];
 
+    /// <summary>The boot of the last host in which an operator has confirmed the other hosts as off; null = not recorded.</summary>
+    [Since("0.6.0")]
+    public BootId? RecoveredIn { get; init; }
+
     /// <summary>The agent process that each member runs.</summary>
     public ImmutableSortedDictionary<MemberName, AgentRun> Agents { get; init; } = ImmutableSortedDictionary<MemberName, AgentRun>.Empty;
 

@@ -35,8 +35,14 @@ public sealed record PowerHost(MemberName Host, bool On, bool Force, string Oper
 /// <summary>Powers a host without VMs off and on again, with the usual proof, and measures each step.</summary>
 public sealed record DrillHost(MemberName Host, string Operator) : Command(Operator)
 {
-    /// <summary>Unmanaged guests that run on the host lose their power with it.</summary>
+    /// <summary>Guests may lose their power: the unmanaged ones on the host, and any other if an untested plug is wrong.</summary>
     public bool Force { get; init; }
+
+    /// <summary>The fence level to test, from 0; null = see <see cref="FenceLevels.ToDrill"/>.</summary>
+    public int? Level { get; init; }
+
+    /// <inheritdoc cref="PowerHost.Disposable"/>
+    public VmName? Disposable { get; init; }
 }
 
 /// <summary>An operator states that the host's power is physically removed.</summary>

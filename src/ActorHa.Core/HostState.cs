@@ -113,6 +113,13 @@ public sealed record HostState
     /// <summary>The newest drill's result.</summary>
     public DrillResult? Drilled { get; init; }
 
+    /// <summary>What drills have shown of single fence levels. Read it with <see cref="FenceLevels"/>.</summary>
+    [Since("0.6.0")]
+    public ImmutableArray<DrilledLevel> DrilledLevels { get; init; } = [];
+
+    /// <summary>Whether its open request is the order of a drill.</summary>
+    internal bool IsBeingCutInDrill => Request is { } open && open.Number == Drill?.Request && open.Reason.IsByPerson();
+
     /// <summary>A watchdog drill under way.</summary>
     [Since("0.3.0")]
     public WatchdogDrill? WatchdogDrill { get; init; }

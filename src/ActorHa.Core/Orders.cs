@@ -116,6 +116,9 @@ public sealed record Orders(
         if (request.Phase(h) is FencePhase.Disputed or FencePhase.ChallengedAnew) return false;
         // Its plugs may have turned out to be another host's since.
         if (Arming.WhyNot(s, host).Length > 0) return false;
+        if (FenceLevels.IsAtDisarmed(s, host, request)) return false;
+        // A drill tests one level. The next may never have been tried, and may cut another host.
+        if (h.IsBeingCutInDrill && request.Level > DrillRules.LevelOf(s, host, h.Drill!)) return false;
         if (s.Maintenance is not null) return false;
         // Without quorum the proof could not be recorded, and the host may be part of the majority.
         return v.Quorate;
@@ -125,8 +128,8 @@ public sealed record Orders(
     {
         if (h.PowerOn is not { } on) return false;
         if (on.Executor != v.Self || !Mine(v, on.Run, on.Index)) return false;
-        // A host with a fence pending is not powered on.
-        if (h.IsClosed) return false;
+        // A host with a fence pending is not powered on. After a wrong cut, its outlet is another machine's.
+        if (h.IsClosed && h is not { Drill.WrongCut: > 0, Request.Executor: null }) return false;
         if (PowerRules.IsOvertaken(v, host, on)) return false;
         return !PendingPowerOff.MayCome(s, v, host);
     }
@@ -148,8 +151,11 @@ public sealed record Orders(
         StandDown: request.Reason == FenceReason.SilentHost,
         Listen: v.DeafEntries.Contains(request.SwitchIndex));
 
-    private static FenceOrder On(long index, HostState h) =>
-        new(index, Epoch.None, h.Joined, h.SwitchedOff?.Level ?? 0, SwitchOn: true, StandDown: false, Listen: false);
+    private static FenceOrder On(long index, HostState h)
+    {
+        var level = h.Drill?.Scope?.Level ?? h.SwitchedOff?.Level ?? 0;
+        return new(index, Epoch.None, h.Joined, level, SwitchOn: true, StandDown: false, Listen: false);
+    }
 
     /// <summary>
     /// Whether an agent authorises itself with this event. It becomes an order only when the append is acknowledged (rule 2).

@@ -168,7 +168,7 @@ public sealed record View
     /// <summary>How far this host is with giving its VMs back; null = it has not begun.</summary>
     public GiveBackReported? GiveBack { get; init; }
 
-    /// <summary>See <see cref="OtherAuthoritySeen"/>.</summary>
+    /// <summary>The hosts that have shown another CA, to this agent or an earlier one. See <see cref="OtherAuthorities"/>.</summary>
     public ImmutableArray<MemberName> OtherAuthority { get; init; } = [];
 
     /// <summary>Another boot has joined under this host's name while this one was running, or a recovery has left it behind.</summary>

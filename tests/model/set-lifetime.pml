@@ -2,7 +2,8 @@
  * FenceSwitching committed, and sends its SET whenever it is scheduled. The device takes a SET until WINDOW ticks after its
  * stamp and may keep it QUEUE ticks before it acts. The target learns of the entry some time after the commit and is
  * admitted (or withdraws) when more than LIFETIME ticks have passed on its own clock, which may run fast by one tick in
- * DRIFT. No SET may take effect after that. Real figures: window 150 s, set-lifetime 180 s, drift 1 %.
+ * DRIFT. No SET may take effect after that. Real figures: window 150 s, set-lifetime 180 s, drift 1 %. Other drivers have a shorter window,
+ * and the same margin. The member that waits may be another one, which then records that the commands have expired.
  * With STAMP_BEFORE_THE_APPEND=0 the stamp is taken after the commit, when the SET is made: no wait is long enough.
  */
 #ifndef STAMP_BEFORE_THE_APPEND

@@ -31,7 +31,7 @@ public sealed class FencerActor(
 {
     private static readonly TimeSpan FirstCheckAfter = TimeSpan.FromSeconds(1);
 
-    private readonly HostFencer _fencer = new(started, () => plugs.AreUsed ? plugs.Fingerprint(host) ?? "" : null);
+    private readonly HostFencer _fencer = new(started, () => plugs.AreUsed && host != plugs.Self ? plugs.Fingerprint(host) ?? "" : null);
     private IActorRef _watcher = ActorRefs.Nobody;
     private ICancelable? _nextCheck;
 

@@ -145,7 +145,7 @@ public sealed class WorkerActors(
     {
         foreach (var host in state.Config.Hosts.Keys)
         {
-            if (host == who.Name || _fencers.ContainsKey(host)) continue;
+            if (!HostFencer.IsNeeded(state, who.Name, host) || _fencers.ContainsKey(host)) continue;
             _fencers[host] = StartFencer(host);
         }
     }

@@ -166,11 +166,14 @@ public sealed class FencePlugs(FenceDeviceFactory make) : IAsyncDisposable
         var neededLevels = armed ? 1 : checks.Count;
         if (hasWrongPlug || readyLevels.Count < neededLevels) return new Protection(false, hasWrongPlug, fingerprint, detail, now);
         ImmutableArray<string> warnings = [.. checks.SelectMany(level => level).Select(c => c.Warning).OfType<string>()];
+        ImmutableArray<int> identifying =
+            [.. Enumerable.Range(0, checks.Count).Where(level => checks[level].All(c => c is { Ready: true, IdentifiesHost: true }))];
         return new Protection(true, false, fingerprint, string.Join("; warning: ", [detail, .. warnings]), now)
         {
             RoundTrip = readyLevels[0].Max(c => c.RoundTrip),
             Warnings = warnings,
-            IdentifiesHost = checks.SelectMany(level => level).All(c => c is { Ready: true, IdentifiesHost: true }),
+            IdentifiesHost = identifying.Length == checks.Count,
+            IdentifyingLevels = identifying,
         };
     }
 

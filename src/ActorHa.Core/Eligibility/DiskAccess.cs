@@ -21,7 +21,7 @@ internal static class DiskAccess
             // An operator's own migration can copy whole disks.
             NoReplica when q is { VmState.Replication: { } r, Request: null } && ZfsReplicaHosts.WhyNot(s, q.Config, r, host) is { } why =>
                 q.Say($"has its newest data on {r.Source}, and {why}"),
-            DataElsewhere => q.Say(WhyDataElsewhere(s, q.VmState, host)),
+            DataElsewhere => q.Say(WhyDataElsewhere(s, vm, host)),
             DiskInUse => q.Say(s.Derived.Disks(v!).WhyWait(vm)),
             // Rule 21: two guests that people have started on one disk at least share their host's cache.
             SecondWriter => s.Derived.Disks(v!).SecondWriter(vm),
@@ -45,8 +45,9 @@ internal static class DiskAccess
     }
 
     /// <summary>Why a replicated VM cannot start on a host yet; null if its current data is there, and stays there.</summary>
-    private static string? WhyDataElsewhere(ClusterState s, VmState state, MemberName host) => state.Replication switch
+    private static string? WhyDataElsewhere(ClusterState s, VmName vm, MemberName host) => s.Vm(vm).Replication switch
     {
+        null when UnsentWrites.Of(s, vm)?.SourceInsteadOf(s, host) is { } source => $"waits for its newest data, which was on {source}",
         null => null,
         { Takeover.Host: var other } => $"waits while {other} prepares its replica",
         var r when r.Source != host => $"waits for its newest data, which is on {r.Source}",

@@ -14,6 +14,23 @@ public static class Arming
     /// <summary>Empty when fencing of the host is armed, else why it is not.</summary>
     public static string WhyNot(ClusterState s, MemberName host) => s.Derived.Find(host)?.Unarmed ?? NoDevice;
 
+    /// <summary>Why a fence level must not be used; null if it may. A new drill of it goes ahead.</summary>
+    public static string? WhyDisarmed(ClusterState s, MemberName host, int level)
+    {
+        if (LastDrill(s, host, level) is not { HasCut: false } || s.Host(host).IsBeingCutInDrill) return null;
+        return $"its fence level {level + 1} is disarmed, because a drill has shown that its plug may be another machine's: "
+            + $"correct the plug, and run actorha fence drill {host}";
+    }
+
+    /// <summary>What the newest drill of a level's present plugs has shown; null if there was none.</summary>
+    internal static DrilledLevel? LastDrill(ClusterState s, MemberName host, int level)
+    {
+        var drilled = s.Host(host).DrilledLevels;
+        if (drilled.IsEmpty) return null;
+        var plugs = Plugs(s, s.Config.Hosts[host].Fencing[level]);
+        return drilled.FirstOrDefault(known => known.Plugs == plugs);
+    }
+
     /// <summary>Computes <see cref="Fingerprint"/> and <see cref="WhyNot"/>.</summary>
     internal static ConfiguredHost Work(ClusterState s, MemberName host)
     {
@@ -27,6 +44,8 @@ public static class Arming
                 : h.CanSleep.Length > 0 ? $"it could resume from sleep with its VMs running: {h.CanSleep}"
                 : h.Joined == Incarnation.None ? "it never joined"
                 : HardwareRules.WhyUnfit(s, host) is { } unfit ? unfit
+                // The failure detector reads the first level, so no other level can stand in for it.
+                : WhyDisarmed(s, host, HostFencer.FirstLevel) is { } disarmed ? disarmed
                 : h.Armed.Length > 0 && h.Armed == print ? HardwareRules.WhyUndrilled(s, host, print) ?? ""
                 : "its slot or plug has not been verified yet",
         };
@@ -35,9 +54,12 @@ public static class Arming
     private static string Print(ClusterState s, HostConfig config, HostState host)
     {
         var macs = string.Join(",", host.Macs.Order(StringComparer.Ordinal));
-        var plugs = string.Join(" | ", config.Fencing.Select(l => string.Join(" + ", l.Plugs.Select(p => Plug(s, p)))));
+        var plugs = string.Join(" | ", config.Fencing.Select(level => Plugs(s, level)));
         return plugs.Length == 0 || macs.Length == 0 ? "" : $"{macs} at {plugs}";
     }
+
+    /// <summary>One level's part of the fingerprint.</summary>
+    internal static string Plugs(ClusterState s, FenceLevel level) => string.Join(" + ", level.Plugs.Select(plug => Plug(s, plug)));
 
     private static string Plug(ClusterState s, FencePlug plug) =>
         s.Config.Devices.GetValueOrDefault(plug.Device) is { } d

@@ -117,6 +117,16 @@ public sealed record FenceDisputed(Epoch Request, MemberName Host) : Event
         : s.With(Host, h => h with { Spoke = index });
 }
 
+/// <summary>
+/// A member gets responses from a host whose agent is down, and so cannot dispute the request itself. It counts as a dispute.
+/// </summary>
+[Since("0.6.0")]
+public sealed record FenceDisputedByPeer(Epoch Request, MemberName Host) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => new FenceDisputed(Request, Host).Apply(s, index);
+}
+
 /// <summary>A host that has disputed the request seems to have failed again. It gets the time of a challenge to answer.</summary>
 public sealed record FenceChallenged(Epoch Request, MemberName Host) : Event
 {

@@ -81,7 +81,7 @@ public static class HardwareRules
     {
         var h = s.Host(host);
         if (SmartPlugLevel(s.Config, host) is null || h.SmartPlugsDrilled == fingerprint) return null;
-        if (h.Drill is { } drill && h.Request?.Number == drill.Request) return null;
+        if (h.IsBeingCutInDrill) return null;
         return $"its smart plug counts only after a drill (actorha fence drill {host})";
     }
 

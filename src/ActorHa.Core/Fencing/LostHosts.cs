@@ -12,6 +12,10 @@ internal static class LostHosts
         _ => false,
     };
 
+    /// <summary>Whether the host is known to have power: it is this member, it is heard, or one of its processes responds.</summary>
+    public static bool Responds(View v, MemberName host) =>
+        host == v.Self || v.Peer(host) is { IsHeard: true } or { Verdict: Verdict.AgentSilent or Verdict.Contradiction };
+
     /// <summary>A witness that hears no other host has nobody to fence for, or may be missing heartbeats, including the target's.</summary>
     public static bool NobodyToTakeOver(ClusterState s, View v, MemberName host)
     {

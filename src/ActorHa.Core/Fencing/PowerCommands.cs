@@ -39,8 +39,9 @@ internal static class PowerCommands
         if (PowerRules.WhyNot(s, v, c.Host) is { } why) return Decision.Refused(why);
         var wait = Math.Ceiling(PendingPowerOff.Left(s, v, c.Host).TotalSeconds);
         var when = wait > 0 ? $" in {wait:0} s, after the last power-off command" : "";
-        if (s.Host(c.Host).OpenSwitches.Any(entry => v.SinceLearned(entry) < s.Config.Timers.SetLifetime))
-            when += $"; a power-off command was not answered, so it may get no VMs for up to {Spans.Of(s.Config.Timers.SetLifetime)}";
+        var unanswered = Math.Ceiling(PowerOffLifetime.Left(s, v, c.Host).TotalSeconds);
+        if (unanswered > 0)
+            when += $"; a power-off command was not answered, so it may get no VMs for up to {unanswered:0} s";
         var order = new PowerOnOrdered(c.Host, v.Self, v.Run, c.Operator);
         return Decision.Record("power on", $"{c.Operator} powers {c.Host} on{when}", order);
     }

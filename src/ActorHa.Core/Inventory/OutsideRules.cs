@@ -64,8 +64,13 @@ internal static class OutsideRules
         }
     }
 
-    private static bool WasMigratedAway(in SeenVm found) =>
-        found is { Seen.IsGone: true, Config: not null } && found.Seen.MigratedUnder == found.State.Epoch;
+    private static bool WasMigratedAway(in SeenVm found)
+    {
+        if (found is not { Seen.IsGone: true, Config: not null }) return false;
+        // An agent that starts on a journal without its newest entries learns of the departure before it knows the epoch.
+        var hasLeftUnseen = found.Seen is { Condition: VmCondition.Absent, Order: 0, Activity.WasMigrated: true };
+        return found.Seen.MigratedUnder == found.State.Epoch || (hasLeftUnseen && found is { Owned: true, State.Active: true });
+    }
 
     /// <summary>Null while a member could not read it.</summary>
     private static VmLeftCluster? Departure(ClusterState s, View v, VmName vm)

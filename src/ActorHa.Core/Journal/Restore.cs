@@ -124,11 +124,12 @@ internal static class RestoreRules
                 : no.Say(v.Self.Value, because);
         }
         var runs = about.Where(vm => v.Vms[vm] is { Condition: VmCondition.Running } seen && !IsPeoplesOwn(s, vm, seen)).ToList();
+        var byHand = runs.FindAll(vm => first && IsOnlyCopyOnLastHost(s, v, vm));
         var (running, strays, epoch) = (new List<ReportedVm>(), new List<VmStrayFound>(), s.LastEpoch);
         foreach (var vm in runs)
         {
             var seen = v.Vms[vm];
-            if (IsToAdopt(s, vm, seen)) running.Add(new(vm, epoch = epoch.Next(), seen.Pid) { Adopted = true });
+            if (IsToAdopt(s, vm, seen) || byHand.Contains(vm)) running.Add(new(vm, epoch = epoch.Next(), seen.Pid) { Adopted = true });
             // A manually started copy is recorded in the same entry, so that nobody starts another beside it.
             else if (IsCopy(s, v.Self, vm, seen))
             {
@@ -142,7 +143,18 @@ internal static class RestoreRules
         var reported = new HostReported(v.Self, me.Joined, [.. running]);
         var unsettled = about.Select(vm => RunningDisks.MissedAtRelease(s, v, vm)).OfType<Event>();
         var departures = first ? OutsideRules.AfterRestore(s, v) : [];
-        return Decision.Record("report", $"{v.Self} reports its running VMs: {names}", [reported, .. strays, .. unsettled, .. departures]);
+        var wanted = byHand.Where(vm => !s.Vm(vm).Wanted).Select(vm => new VmWanted(vm, true, s.Config.Vms[vm].Driver));
+        Event[] events = [reported, .. wanted, .. strays, .. unsettled, .. departures];
+        return Decision.Record("report", $"{v.Self} reports its running VMs: {names}", events);
+    }
+
+    /// <summary>Whether a person has started the VM here before a recovery. All other hosts are confirmed off, so it is kept.</summary>
+    private static bool IsOnlyCopyOnLastHost(ClusterState s, View v, VmName vm)
+    {
+        if (!LostMembers.IsLastHost(s, v.Self) || s.Config.Vms.GetValueOrDefault(vm) is not { HasOtherStarters: true }) return false;
+        var seen = v.Vms[vm];
+        if (seen.Activity.IsInert == true || s.Vm(vm).Outside is not null) return false;
+        return IsCopy(s, v.Self, vm, seen);
     }
 
     private static ReportedVm AsItRuns(ClusterState s, MemberName self, VmName vm, VmObservation seen)

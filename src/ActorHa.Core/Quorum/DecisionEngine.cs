@@ -96,6 +96,7 @@ public sealed class DecisionEngine
         if (canWait) return effects;
 
         UpdateTimeAndQuorum(now, wall);
+        View = OtherAuthorities.Update(_journal.State, View, message);
         PollStore();
         DecideAndOrder();
 

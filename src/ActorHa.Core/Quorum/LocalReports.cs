@@ -24,7 +24,6 @@ internal sealed class LocalReports
         SleepAbilityReported report => v with { CanSleep = report.CanSleep },
         HostHealthReported report => HostRecovery.HearOwn(v, report.Well, now) with { Well = report.Well, WhyUnwell = report.Detail },
         GiveBackReported report => v with { GiveBack = report },
-        OtherAuthoritySeen report => v with { OtherAuthority = report.Hosts },
         HistoryArchived report => v with { Growth = v.Growth with { Archived = report.Position } },
         StopBegun => v with { Stopping = true },
         _ => v,

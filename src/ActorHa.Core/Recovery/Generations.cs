@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace ActorHa.Core;
 
 /// <summary>
@@ -22,9 +20,6 @@ public static class Generations
 
 /// <summary>An authentic heartbeat has named this generation. It counts from any boot of any member.</summary>
 public sealed record GenerationHeard(long Generation) : QuorumMessage;
-
-/// <summary>These hosts' etcd members show a certificate of another CA.</summary>
-public sealed record OtherAuthoritySeen(ImmutableArray<MemberName> Hosts) : QuorumMessage;
 
 /// <summary>Keep this head on the member's disk as the highest that it has seen.</summary>
 public sealed record KeepSeenHead(JournalHead Head) : QuorumEffect;

@@ -9,11 +9,16 @@ namespace ActorHa.Core;
 [Since("0.5.0")]
 public sealed record ClusterRecovered(MemberName Host, string Operator) : Event
 {
+    /// <summary>See <see cref="ClusterState.RecoveredIn"/>.</summary>
+    [Since("0.6.0")]
+    public BootId? Boot { get; init; }
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index)
     {
         var lost = s.Config.Hosts.Keys.Concat(s.Config.Witnesses).Where(member => member != Host).ToImmutableSortedSet();
         var next = s with { Lost = lost, Agents = s.Agents.RemoveRange(lost), Checkpoint = new(index, index) };
+        if (Boot is not null) next = next with { RecoveredIn = Boot };
         foreach (var host in s.Hosts.Keys.Where(host => host != Host))
             next = next.With(host, h => h with { Over = h.Joined, Reported = index });
         foreach (var (vm, _) in s.Config.Vms.Where(vm => vm.Value.MaxDataLoss is not null))

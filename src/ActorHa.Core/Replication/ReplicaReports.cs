@@ -25,6 +25,8 @@ internal static class ReplicaReports
         var facts = FactsSince(v, vm, Math.Max(r?.Changed ?? 0, s.Restored));
         if (r is not null && IsOver(s, config, r, facts))
             return Record($"the replicas of {vm} are no longer followed", new VmReplicationEnded(vm));
+        if (facts is { HasLocalDisks: false } && UnsentWrites.Of(s, vm) is { } noted)
+            return Record($"{vm} has no local disks any more", new UnsentWritesNoted(noted with { Copies = noted.Copies.Clear() }));
         if (r is null || r.Since < s.Restored)
             return facts is { HasLocalDisks: true, Home: { } home } ? UnsentWritesRules.Begin(s, v, vm, facts, home) : null;
         return ReplicaSources.Resumed(s, v, vm, r)

@@ -114,6 +114,8 @@ internal static class ReplicationRules
     private static ReplicationStep? Keeping(ClusterState s, View v, VmName vm, VmReplication r)
     {
         if (r.On(v.Self).Outdated is not { } name || !s.Host(r.Source).IsLiving || !v.Peer(r.Source).IsHeard) return null;
+        // After a recovery, an operator may still choose this copy.
+        if (s.Vm(vm).IsReplicaUnknown) return null;
         // Under maintenance the driver's own search for a process has to do.
         if (Presence.Of(s, vm, v.Self).Reason is not (PresenceReason.None or PresenceReason.Unguarded)) return null;
         return ReplicaReports.FactsSince(v, vm, r.Changed)?.Home == r.Source ? new(Keep) { Copy = name } : null;

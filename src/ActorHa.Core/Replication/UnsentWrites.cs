@@ -8,6 +8,14 @@ namespace ActorHa.Core;
 /// <param name="Copies">For each such host, the name under which its disks are to be kept.</param>
 public sealed record UnsentWrites(string Driver, string Definition, ImmutableSortedDictionary<MemberName, string> Copies)
 {
+    /// <summary>The host that had the current data when the guest left the configuration; null = that is not recorded.</summary>
+    [Since("0.6.0")]
+    public MemberName? Source { get; init; }
+
+    /// <summary>The source, if this host's copy was outdated. Old files may have put the configuration on this host since.</summary>
+    internal MemberName? SourceInsteadOf(ClusterState s, MemberName host) =>
+        Source is { } source && source != host && Copies.ContainsKey(host) && s.Config.Hosts.ContainsKey(source) ? source : null;
+
     /// <summary>What was noted of a configured VM's guest; null = nothing.</summary>
     internal static UnsentWrites? Of(ClusterState s, VmName vm)
     {
@@ -43,6 +51,8 @@ internal static class UnsentWritesRules
             if (copies.IsEmpty) continue;
             note += $"; {string.Join(" and ", copies.Keys)} may have unsent writes of {vm}, which a job or a migration would destroy";
             var noted = new UnsentWritesNoted(new(s.Config.Vms[vm].Driver, s.Config.Vms[vm].Definition, copies));
+            var withSource = new UnsentWritesNoted(noted.Guest with { Source = r.Source });
+            if (s.AllRead(withSource)) noted = withSource;
             if (s.AllRead(noted)) events.AddRange(noted, new VmReplicationEnded(vm));
         }
         return (events, note);
@@ -55,23 +65,29 @@ internal static class UnsentWritesRules
         var known = noted?.Copies ?? ImmutableSortedDictionary<MemberName, string>.Empty;
         // The lost entries may have a failover away from that source.
         if (restored is not null) known = known.SetItem(restored.Source, KeptCopy.NameAt(v.Wall)).SetItems(Outdated(restored));
-        var outdated = known.Where(copy => copy.Key != home && !IsOverwritten(copy.Key))
+        // The last host cannot know what a lost host has written.
+        foreach (var lost in LostMembers.Of(s).Where(s.Config.Hosts.ContainsKey).Except(known.Keys))
+            known = known.Add(lost, KeptCopy.NameAt(v.Wall));
+        var source = noted?.SourceInsteadOf(s, home) ?? home;
+        var outdated = known.Where(copy => copy.Key != source && !IsOverwritten(copy.Key))
             .Select(copy => new VmCopyOutdated(vm, copy.Key, copy.Value, [.. DisabledJobs(copy.Key)]))
             .ToList();
 
         // Behind any disabled job there may be a failover that the journal has never known.
-        var suspects = outdated.Select(copy => copy.Host).Union(facts.Jobs.Where(job => !job.IsEnabled).Select(job => job.Target)).ToList();
+        var notSentTo = facts.Jobs.Where(job => !job.IsEnabled && job.Target != source).Select(job => job.Target);
+        var suspects = outdated.Select(copy => copy.Host).Union(notSentTo).ToList();
         var isDoubtful = restored is not null || suspects.Count > 0;
-        List<Event> events = [new VmReplicationBegan(vm, home, isDoubtful ? v.Wall : null), .. outdated.Where(copy => s.AllRead(copy))];
+        List<Event> events = [new VmReplicationBegan(vm, source, isDoubtful ? v.Wall : null), .. outdated.Where(e => s.AllRead(e))];
         if (noted is not null) events.Add(new UnsentWritesNoted(noted with { Copies = noted.Copies.Clear() }));
         var warning = suspects.Count == 0 ? "" : $"; {string.Join(" and ", suspects)} may have unsent writes";
-        return Decision.Record("replica", $"{home} has the current data of {vm}{warning}", events);
+        return Decision.Record("replica", $"{source} has the current data of {vm}{warning}", events);
 
         bool IsOverwritten(MemberName host) =>
             ReplicaSources.IsUp(s, v, host) && facts.Jobs.Any(job => job.Target == host && job.IsEnabled);
 
+        // While the configuration is on an outdated host, the job for that host points to the source.
         IEnumerable<string> DisabledJobs(MemberName host) =>
-            facts.Jobs.Where(job => job.Target == host && !job.IsEnabled).Select(job => job.Id);
+            facts.Jobs.Where(job => job.Target == (host == home ? source : host) && !job.IsEnabled).Select(job => job.Id);
     }
 
     /// <summary>The source records that a job has run before the unsent writes were kept, as it may in observe mode.</summary>

@@ -111,7 +111,7 @@ internal static class MemberRules
     /// power is gone, so an answered command needs a short wait too.
     /// </summary>
     public static bool Quiet(ClusterState s, View v, MemberName host) =>
-        s.Host(host).OpenSwitches.All(i => v.SinceLearned(i) > s.Config.Timers.SetLifetime)
+        (s.Host(host).OpenSwitches.IsEmpty || PowerOffLifetime.Left(s, v, host) < TimeSpan.Zero)
         && (s.Host(host).SwitchEnded == 0 || v.SinceLearned(s.Host(host).SwitchEnded) > PendingPowerOff.AfterAnswer(s.Config.Timers));
 
     /// <summary>

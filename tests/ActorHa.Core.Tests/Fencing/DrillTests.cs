@@ -11,7 +11,13 @@ public sealed class DrillTests
     private static readonly Proof Seen = new(Proof.Device, ["off", "off again"], TimeSpan.FromMilliseconds(130));
 
     /// <summary>rainbowdash owns nothing; the witness drills it.</summary>
-    private static Case Site() => TheSite().As(W);
+    /// <summary>The witness has found rainbowdash in its slot, whose power a drill has cut before.</summary>
+    internal static Case Site()
+    {
+        var c = TheSite().As(W);
+        var check = new Protection(true, false, Arming.Fingerprint(c.State, B), "", default) { IdentifyingLevels = [0] };
+        return c.And(FenceLevels.Result(c.State, B, 0, hasCut: true)).Sees(v => v with { Protections = v.Protections.SetItem(B, check) });
+    }
 
     private static Case Began(out FenceRequested asked)
     {
@@ -60,6 +66,22 @@ public sealed class DrillTests
         off.And(new PowerOnOrdered(B, W, RunOf(W), Op), new PowerOnEnded(B, false, "no answer")).Decides().ThenBecause("it could not be switched on: no answer");
         Began(out a).And(new HostFenced(a.Request, B, I(1), Seen), new PowerOnOrdered(B, W, RunOf(W), Op), new PowerOnEnded(B, true, ""))
             .Later(20.1 * 60).Decides().ThenBecause("it did not join within 20 min");
+    }
+
+    [Fact]
+    public void A_drill_gives_no_order_for_the_next_level_even_if_an_older_member_has_gone_on_to_it()
+    {
+        var c = Began(out var asked);
+        Assert.Contains(B, c.Orders().Fences.Keys);
+        Assert.Empty(c.And(new FenceLevelFailed(asked.Request, B, 0, "no answer")).Orders().Fences);
+    }
+
+    [Fact]
+    public void A_host_that_a_drill_has_cut_by_mistake_waits_for_its_unanswered_commands()
+    {
+        var c = Began(out _).And(new DrillCutWrongly(B, "swapped", [A]));
+        Assert.False(MemberRules.Quiet(c.Later(170).State, c.View, A));
+        Assert.True(MemberRules.Quiet(c.Later(20).State, c.View, A));
     }
 
     [Fact]

@@ -135,7 +135,8 @@ public sealed class FenceSwitchTests
     [Fact]
     public void A_witness_powers_off_a_host_whose_agent_is_lost_only_for_another_host_or_an_operator()
     {
-        Case Asked(string? person) => TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).And(Asks(A, B, person: person)).As(W).Later(100).Sees(A, Verdict.AgentSilent, 100);
+        Case Asked(string? person) => TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true })
+            .And(Asks(A, B, person: person)).As(W).Later(50).Sees(A, Verdict.AgentSilent, 100);
         Asked(null).Decides().ThenRecords<FenceSwitching>();
         Asked(null).Sees(B, Verdict.Silent, 100).Decides().ThenNothing("no other host is alive to take its VMs, or witness receives no heartbeats");
         Asked("operator").Sees(B, Verdict.Silent, 100).Decides().ThenRecords<FenceSwitching>();

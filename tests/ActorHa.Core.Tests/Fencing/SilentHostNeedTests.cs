@@ -45,7 +45,7 @@ public sealed class SilentHostNeedTests
 
         Assert.Empty(c.Orders().Fences);
         Assert.NotEmpty(c.State.Host(B).OpenSwitches);
-        c.Later(600).Decides().ThenNothing("no further power-off command is sent", alarm: true);
+        c.Later(600).And(new PowerOffsExpired(B)).Decides().ThenNothing("no further power-off command is sent", alarm: true);
     }
 
     [Fact]

@@ -51,7 +51,7 @@ public sealed class FrozenTextTests
 
     private static Case Drilling(out Epoch request)
     {
-        var site = TheSite().As(W);
+        var site = DrillTests.Site();
         var begun = site.Commands(new DrillHost(B, Op)).Findings.Next!;
         request = begun.Events.OfType<FenceRequested>().Single().Request;
         return site.AndMine([.. begun.Events]);

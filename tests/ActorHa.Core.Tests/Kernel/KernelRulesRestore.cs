@@ -18,7 +18,8 @@ public sealed partial class KernelRules
     {
         var c = Looked(TheSite().And(PutBack).As(A)).And(Tells(A)).Later(200).Sees(B, Verdict.Alive);
         c.Decides().ThenRecords<HostAdmitted>();
-        c.And(Admits(A)).Decides().ThenNothing("no VM starts until rainbowdash has reported its VMs or is proven off", alarm: true);
+        c.And(Admits(A), new PowerOffsExpired(B)).Decides()
+            .ThenNothing("no VM starts until rainbowdash has reported its VMs or is proven off", alarm: true);
         // The journal says that mail is on applejack; rainbowdash runs it by an entry that was lost.
         var reported = c.And(Tells(B, new ReportedVm(Mail, E(9), 7)));
         Assert.True(reported.State.Owns(B, Mail));

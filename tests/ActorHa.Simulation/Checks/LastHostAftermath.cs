@@ -53,7 +53,8 @@ internal sealed class LastHostAftermath(WorldModel world, Plan plan, Liveness li
         var copyEndsAt = LoseTheMajority(last, lost);
         var returnsEarly = OneIn(3);
         if (returnsEarly) SwitchOn(lost, within: CommandTakes);
-        world.Recovery.Recover(last, copyEndsAt);
+        if (!returnsEarly && OneIn(3)) StartByHand(last);
+        world.Recovery.Recover(last, copyEndsAt, confirmsWitness: !OneIn(4));
         world.Run(CommandTakes);
         if (!world.Recovery.HasHappened)
         {
@@ -70,7 +71,7 @@ internal sealed class LastHostAftermath(WorldModel world, Plan plan, Liveness li
         }
 
         world.Run(ReturnTakes);
-        if (!world.Recovery.HasNewSecrets && OneIn(2)) CutOffAndReboot(last, lost);
+        if (OneIn(2)) CutOffAndReboot(last, lost);
         if (!last.Machine.Powered) Fail($"{last.Name} was powered off");
         foreach (var member in lost)
         {
@@ -122,6 +123,13 @@ internal sealed class LastHostAftermath(WorldModel world, Plan plan, Liveness li
         };
     }
 
+    /// <summary>Under pressure, somebody starts a guest past the hook before reading the manual.</summary>
+    private void StartByHand(SimMember last)
+    {
+        var (vm, config) = State.Config.Vms.ElementAt(_dice.Next(State.Config.Vms.Count));
+        if (config.HasOtherStarters && last.Hypervisor.ProcessOf(vm) is null) last.Machine.Spawn(vm, null);
+    }
+
     private void TryTooEarly(SimMember last)
     {
         world.Recovery.Recover(last);
@@ -146,7 +154,7 @@ internal sealed class LastHostAftermath(WorldModel world, Plan plan, Liveness li
         world.Run(10);
     }
 
-    /// <summary>The lost members have heard the recovered host once, and must remember that.</summary>
+    /// <summary>The lost members have heard the recovered host once, or have seen its new CA, and must remember that.</summary>
     private void CutOffAndReboot(SimMember last, List<SimMember> lost)
     {
         world.Network.Separate([last]);

@@ -45,8 +45,8 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
             IsOfTheBootWait),
         new(
             "late command",
-            "A host whose fence device has not answered a power-off gets no guests for 3 min (`set-lifetime`), because that command could "
-            + "still cut its power. This delays the guests that cannot fail over.",
+            "A host whose fence device has not answered a power-off gets no guests for 81 s to 3 min, by its driver, because that "
+            + "command could still cut its power. This delays the guests that cannot fail over.",
             IsOfALateCommand),
     ];
 

@@ -72,6 +72,14 @@ public sealed partial class Audit
                 Breach("I3", $"{host} is to be powered on before the outcome for {vm} is recorded");
     }
 
+    /// <summary>I3: only a drill can find swapped outlets, and it must find them while the other host runs no guest.</summary>
+    internal void HitByDrill(SimMachine other, SimMember by)
+    {
+        Checks++;
+        world.Say("outlet", $"{other.Name} is powered off instead, by a command of {by.Name}");
+        if (other.Processes.Count > 0) Breach("I3", $"a drill cuts the power of {other.Name} under its guests");
+    }
+
     /// <summary>A majority has taken a write that was sent at that time, and the member knows it.</summary>
     internal void Accepted(SimMember by, Instant sent) => _accepted[by.Number] = sent > _accepted[by.Number] ? sent : _accepted[by.Number];
 

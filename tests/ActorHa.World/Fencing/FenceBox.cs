@@ -7,7 +7,9 @@ internal sealed class FenceBox(WorldModel world, SimMember member, SimMember tar
 {
     private readonly HostFencer _fencer = new(
         member.Machine.Now,
-        () => member.Fencers.State.Config.MayFence(member.Name) ? Arming.Fingerprint(member.Fencers.State, target.Name) : null);
+        () => member != target && member.Fencers.State.Config.MayFence(member.Name)
+            ? Arming.Fingerprint(member.Fencers.State, target.Name)
+            : null);
 
     private readonly int _life = member.Life;
     private ChassisStamp?[] _stamps = [];
@@ -81,6 +83,7 @@ internal sealed class FenceBox(WorldModel world, SimMember member, SimMember tar
         var protection = new Protection(isReady, isWrong, check.Fingerprint, detail, member.Machine.Now + new TimeSpan(1))
         {
             RoundTrip = isReady ? world.FenceLevels[found.IndexOf(true)].SlowAgent : null,
+            IdentifyingLevels = [.. Enumerable.Range(0, found.Count).Where(i => found[i] == true && !world.FenceLevels[i].Kind.IsOutlet())],
         };
         member.PostLater(found.Contains(null) ? SimFenceLevel.Patience : TimeSpan.Zero, this, new ProtectionChecked(protection));
 

@@ -155,10 +155,15 @@ public sealed class SimFenceLevel(WorldModel world)
     {
         if (stamp is null) { Later(by, TimeSpan.Zero, () => told(new(true, true, "not sent: the chassis has not been heard yet"))); return; }
         // A frozen executor's stamp is old when it wakes; the driver does not send it.
-        if (by.Machine.Now - stamp.TakenAt > Window) { Later(by, TimeSpan.Zero, () => told(new(true, true, "not sent: the stamp is older than 150 s"))); return; }
+        if (by.Machine.Now - stamp.TakenAt > OwnWindow)
+        {
+            Later(by, TimeSpan.Zero, () => told(new(true, true, $"not sent: the stamp is older than {OwnWindow.TotalSeconds:0} s")));
+            return;
+        }
+
         if (!Hears(by, target)) Unheard.Add(target.Name);
         if (!Hears(by, target)) { Later(by, Patience, () => told(new(false, false, "no answer"))); return; }
-        bool Takes() => stamp.Boots == _boots && (EngineTime - stamp.Time).Duration() <= Window;
+        bool Takes() => stamp.Boots == _boots && (EngineTime - stamp.Time).Duration() <= OwnWindow;
         void Effect()
         {
             if (!Takes()) return;
@@ -214,6 +219,16 @@ public sealed class SimFenceLevel(WorldModel world)
     /// <summary>Its name in a story.</summary>
     internal string Name => Kind.ToString().ToLowerInvariant();
 
+    /// <summary>
+    /// The IPMI driver begins within 20 s and is killed after 31 s. An HTTP driver begins within 60 s, and ends after 30 s.
+    /// </summary>
+    private TimeSpan OwnWindow => Kind switch
+    {
+        DeviceKind.Bmc => TimeSpan.FromSeconds(51),
+        DeviceKind.Plug => TimeSpan.FromSeconds(90),
+        _ => Window,
+    };
+
     private TimeSpan EngineTime => world.Time.Now - _started;
 
     private SimMachine Slot(SimMachine target) => Swapped && target.Slot <= 2 ? world.Hosts[2 - target.Slot].Machine : target;
@@ -245,7 +260,8 @@ public sealed class SimFenceLevel(WorldModel world)
     private void Hit(SimMachine machine, SimMember by)
     {
         var wasRunning = machine.Powered;
-        if (wasRunning) world.Audit.Hit(machine, by, Name);
+        if (wasRunning && Swapped && world.Journal.State.Host(Slot(machine).Name).Drill is not null) world.Audit.HitByDrill(machine, by);
+        else if (wasRunning) world.Audit.Hit(machine, by, Name);
         if (Kind.IsOutlet()) machine.Supply.SetOutlet(isOn: false);
         else machine.PowerOff(fence: true);
         if (wasRunning && OnAgain is { } after) world.Time.After(after, () => SwitchOn(machine));

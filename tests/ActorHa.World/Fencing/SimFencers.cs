@@ -30,7 +30,7 @@ internal sealed class SimFencers(WorldModel world, SimMember member)
     public void Know(ClusterState s)
     {
         State = s;
-        foreach (var host in s.Config.Hosts.Keys.Where(h => h != member.Name && !_fencers.ContainsKey(h)))
+        foreach (var host in s.Config.Hosts.Keys.Where(h => HostFencer.IsNeeded(s, member.Name, h) && !_fencers.ContainsKey(h)))
             _fencers[host] = new FenceBox(world, member, world.Member(host));
         foreach (var (host, box) in _fencers)
             member.Post(box, FenceTarget.Of(s, host));

@@ -11,6 +11,7 @@ public sealed class SimRecovery(WorldModel world)
     private const string Operator = "operator";
     private static readonly TimeSpan Preparing = TimeSpan.FromSeconds(4), Listening = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Restarting = TimeSpan.FromSeconds(3), LookAtCertificates = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan KeepsRecords = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether a host has recovered the cluster.</summary>
     public bool HasHappened { get; private set; }
@@ -21,13 +22,14 @@ public sealed class SimRecovery(WorldModel world)
     /// <summary>Runs the command, which takes about ten seconds.</summary>
     /// <param name="host">Where it is typed.</param>
     /// <param name="copyEndsAt">The newest entry in that host's own etcd; null = it has all.</param>
-    public void Recover(SimMember host, int? copyEndsAt = null)
+    /// <param name="confirmsWitness">The operator also types the witness's name.</param>
+    public void Recover(SimMember host, int? copyEndsAt = null, bool confirmsWitness = true)
     {
         if (IsRefused(host, readsPower: true)) return;
         var (head, state) = world.Journal.CopyWithout(world.Journal.Count - (copyEndsAt ?? world.Journal.Count));
-        var view = new View { Self = host.Name, Run = host.Run, Keys = host.Secrets, Wall = world.Wall };
+        var view = new View { Self = host.Name, Run = host.Run, Boot = host.Machine.Boot, Keys = host.Secrets, Wall = world.Wall };
         if (IsRefused(host, LastHost.WhyNot(state, view))) return;
-        var first = LastHost.Recover(state, head, host.Seen, view, Operator);
+        var first = LastHost.Recover(state, head, host.Seen, view, Operator, confirmsWitness);
         var boot = host.Machine.Boot;
         void Later(TimeSpan time, Action step) => world.Time.After(time, () =>
         {
@@ -63,7 +65,7 @@ public sealed class SimRecovery(WorldModel world)
     {
         world.Say(member.Name.Value, "joins as a replacement");
         member.KillAgent();
-        (member.Journal, member.Seen) = (world.Journal, null);
+        (member.Journal, member.Seen, member.OtherAuthority) = (world.Journal, null, []);
         member.Machine.PowerOn();
         member.StartAgent();
     }
@@ -74,6 +76,7 @@ public sealed class SimRecovery(WorldModel world)
     internal void Started(SimMember member)
     {
         if (member.Journal == world.Journal) return;
+        member.Every(() => KeepsRecords, () => member.OtherAuthority = member.Mind!.View.OtherAuthority);
         member.Every(() => LookAtCertificates, () => member.Tell(new OtherAuthoritySeen(
             [.. world.Hosts.Where(host => HaveOtherSecrets(member, host) && IsHeard(member, host)).Select(host => host.Name)])));
     }

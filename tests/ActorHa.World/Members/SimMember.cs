@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorHa.Core;
 
 namespace ActorHa.World;
@@ -83,6 +84,9 @@ public sealed partial class SimMember : ILetterBox
 
     /// <summary>The highest head on its own disk.</summary>
     internal JournalHead? Seen { get; set; }
+
+    /// <summary>The hosts with another CA, as its disk has them.</summary>
+    internal ImmutableArray<MemberName> OtherAuthority { get; set; } = [];
 
     /// <summary>Its keys.</summary>
     public SimSecrets Secrets { get; }
@@ -203,6 +207,7 @@ public sealed partial class SimMember : ILetterBox
             DisksOf = (_, config) => _world.Storage.DisksOf(config.Definition),
             CanMigrate = IsHost && _world.Operations,
             Keys = Secrets,
+            OtherAuthority = OtherAuthority,
             Growth = _world.CheckpointEvery is { } entries ? new() { MaxEntries = entries } : new(),
             Started = now,
             Now = now,

@@ -112,6 +112,7 @@ public sealed class Player
             case "quota": _world.Journal.Room.Fill(w.Member, w.Number(2) / 100); break;
             case "older-version": _world.Journal.Outdate(w.Member); break;
             case "config": Apply(w); break;
+            case "put-back" when w.Count > 2: _world.Time.After(w.Seconds(2), _world.Journal.StandIn((int)w.Number(1))!); break;
             case "put-back": _world.Journal.StandIn((int)w.Number(1)); break;
             case "accept": _world.Admin.Command(new AcceptJournal(_world.Journal.State.Config.Name, "operator")); break;
             case "append-lands": _world.Journal.LandLate(); break;
@@ -359,6 +360,10 @@ public sealed class Player
             case ["armed", var host, var yes]:
                 found = _world.Journal.State.Host(new(host)).Watchdog is null ? "no" : "yes";
                 met = found == yes;
+                break;
+            case ["drill", var host, var grade]:
+                found = $"{_world.Journal.State.Host(new(host)).Drilled?.Grade}".ToLowerInvariant();
+                met = found == grade;
                 break;
             case ["admitted", var host, var yes]: found = _world.Journal.State.Host(new(host)).IsFit ? "yes" : "no"; met = found == yes; break;
             case ["request", var host, var yes]: found = _world.Journal.State.Host(new(host)).IsClosed ? "open" : "none"; met = found == yes; break;

@@ -15,6 +15,12 @@ internal static class SiteStories
             case "checkpoint-every": world.CheckpointEvery = (int)w.Number(1); break;
             case "history": w.Member.Copy.Fails = w.Is(2, "fails", "works"); break;
             case "recover": world.Recovery.Recover(w.Member, w.Count > 2 ? (int)w.Member.SeenIn(world.Journal.Line) : null); break;
+            case "recover-beside-witness": world.Recovery.Recover(w.Member, confirmsWitness: false); break;
+            case "swap-outlets": world.FenceLevels[^1].Swapped = true; break;
+            case "drill-level":
+                VmName? guest = w.Count > 4 ? new VmName(w[4]) : null;
+                w.Member.Command(new DrillHost(new(w[2]), "operator") { Level = (int)w.Number(3) - 1, Disposable = guest });
+                break;
             case "leave-by-force": world.Recovery.Leave(w.Member); break;
             case "new-secrets": world.Recovery.HasNewSecrets = true; break;
             case "replace-member": world.Recovery.Replace(w.Member); break;

@@ -39,6 +39,9 @@ public sealed record Protection(bool Ready, bool Wrong, string Fingerprint, stri
     /// <summary>Each device has shown that its plug is the host's. Otherwise a plug only reads on while the host runs.</summary>
     public bool IdentifiesHost { get; init; }
 
+    /// <summary>The fence levels of which that is true.</summary>
+    public ImmutableArray<int> IdentifyingLevels { get; init; } = [];
+
     /// <summary>When the last successful check was made.</summary>
     public Instant? ReadyAt { get; init; }
 }

@@ -23,6 +23,9 @@ public sealed class HostFencer(Instant started, Func<string?> fingerprint)
     /// <summary>The timers in force.</summary>
     public Timers Timers { get; private set; } = new();
 
+    /// <summary>Whether a member needs a fencer for a host. It needs one for itself only to undo a drill's wrong cut.</summary>
+    public static bool IsNeeded(ClusterState s, MemberName self, MemberName host) => host != self || s.Host(host).Drill?.WrongCut > 0;
+
     /// <inheritdoc cref="FenceExecutor.Receive"/>
     public IReadOnlyList<FenceEffect> Receive(FenceMessage message, Instant now, TimeSpan waited = default, PeerView? newest = null)
     {

@@ -12,9 +12,12 @@ internal sealed record HttpPowerOffStamp(long TakenAt) : SwitchStamp;
 public abstract class HttpFenceDevice : IFenceDevice
 {
     /// <summary>
-    /// How long after its stamp a command may be sent. Even with the request's timeout, this is far below the minimum <c>set-lifetime</c>.
+    /// How long after its stamp a command may be sent. <see cref="Core.PowerOffLifetime"/> relies on it, and on the next limit.
     /// </summary>
     public static readonly TimeSpan LatestCommand = TimeSpan.FromSeconds(60);
+
+    /// <summary>The longest time for one exchange.</summary>
+    public static readonly TimeSpan MaxTimeout = TimeSpan.FromSeconds(30);
 
     private readonly SemaphoreSlim _turn = new(1);
     private readonly PasswordHint _hint;
@@ -88,7 +91,8 @@ public abstract class HttpFenceDevice : IFenceDevice
 
     private protected abstract ValueTask CloseAsync();
 
-    private TimeSpan Timeout(TimeSpan timeout) => timeout > _ownTimeout ? timeout : _ownTimeout;
+    private TimeSpan Timeout(TimeSpan timeout) =>
+        TimeSpan.FromTicks(Math.Min(Math.Max(timeout.Ticks, _ownTimeout.Ticks), MaxTimeout.Ticks));
 
     /// <summary>
     /// A device that fails before the command counts as not answering, too. The fencer then goes on to the next level; after "not sent" it
