@@ -207,7 +207,7 @@ public sealed class CommandLine
         var drilled = new Argument<string>("HOST") { Description = "Host name; it must have no VMs" };
         var yes = Yes("Do not ask for confirmation");
         var watchdog = new Option<bool>("--watchdog") { Description = "Test the host's watchdog instead: let it reset the host" };
-        var force = new Option<bool>("--force") { Description = "Even if unmanaged guests run on the host; their unwritten data is lost" };
+        var force = new Option<bool>("--force") { Description = "Even under unmanaged guests, or if an untested plug may cut others" };
         var drill = new Command("drill", "Test fencing: power an empty host off and on again, and time each step")
         {
             drilled, watchdog, force, yes,

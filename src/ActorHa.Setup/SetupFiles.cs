@@ -79,6 +79,9 @@ public sealed class SetupFiles(LocalMachine host)
     /// <summary>Exists while a join is unfinished. It holds random bytes that bind the token to this machine.</summary>
     public string Joining => At("joining");
 
+    /// <summary>Exists while a former member that joins again has not got all its new files.</summary>
+    public string Rejoining => At("rejoining");
+
     /// <summary>Exists between the end of the membership and the end of the services.</summary>
     public string Leaving => At("leaving");
 
@@ -147,7 +150,7 @@ public sealed class SetupFiles(LocalMachine host)
         if (setup.DisablesSleep) WritePublic(DisableSleep, "A host that joins through this member disables sleep.\n");
         else File.Delete(DisableSleep);
         WritePeers(setup.Peers);
-        WritePublic(Member, MemberText(setup));
+        WritePublic(Member, File.Exists(Rejoining) && File.Exists(Member) ? Renewed(setup) : MemberText(setup));
     }
 
     /// <summary>Where a password is kept.</summary>
@@ -223,6 +226,23 @@ public sealed class SetupFiles(LocalMachine host)
         Directory.CreateDirectory(folder);
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(folder, Public | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
+    }
+
+    /// <summary>The file of a member that joins again, with its present address and the passwords that it lacked.</summary>
+    private string Renewed(MemberSetup setup)
+    {
+        var text = File.ReadAllText(Member);
+        if (MemberSettingsReader.Load(Member).Settings is not { } former) return text;
+        var before = MemberAddress.AllOf(former)[0];
+        (string From, string To)[] addresses =
+        [
+            (before.Heartbeat, setup.Self.Heartbeat),
+            (before.Etcd!, setup.Self.Etcd!),
+            ($"{before.Dashboard}", $"{setup.Self.Dashboard}"),
+        ];
+        foreach (var (from, to) in addresses) text = text.Replace($"\"{from}\"", $"\"{to}\"", StringComparison.Ordinal);
+        var lacking = setup.Passwords.Keys.Where(name => !former.Secrets.ContainsKey(name));
+        return text + string.Concat(lacking.Select(name => $"\nmember.secrets.{name}-file = {HoconPrinter.Quoted(PasswordFile(name))}\n"));
     }
 
     private string MemberText(MemberSetup setup)

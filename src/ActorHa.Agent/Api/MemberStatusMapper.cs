@@ -66,7 +66,10 @@ internal sealed class MemberStatusMapper(
     private ProtectionDto Protection(MemberName host, HostState h)
     {
         var watchdog = WatchdogStatusMapper.Of(s, host, readModel.When);
-        if (watchdog is { IsOnlyFence: true }) return WatchdogStatusMapper.Alone(s, v, host, watchdog);
+        var levels = FenceLevelMapper.Of(s, host);
+        var proof = FenceLevelMapper.ProvenOffBy(s, host, levels, readModel);
+        if (watchdog is { IsOnlyFence: true })
+            return WatchdogStatusMapper.Alone(s, v, host, watchdog) with { Levels = levels, ProvenOffBy = proof };
         var check = v.Protections.GetValueOrDefault(host);
         var unarmed = Arming.WhyNot(s, host);
         var failed = FenceRequestStatusMapper.FailureOf(h, readModel) is { } failure ? $"it could not be powered off: {failure}" : "";
@@ -86,7 +89,9 @@ internal sealed class MemberStatusMapper(
             Drill: h.Drilled is { } drill ? Say(drill) : null)
         {
             Watchdog = watchdog,
-            IsDrilled = h.Drilled is { Grade: not DrillGrade.Failed } passed && passed.Index > h.ArmingChanged,
+            IsDrilled = levels.Count > 0 && levels.TrueForAll(level => level.IsDrilled),
+            Levels = levels,
+            ProvenOffBy = proof,
         };
     }
 

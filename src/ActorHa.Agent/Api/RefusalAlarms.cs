@@ -26,8 +26,7 @@ public static class RefusalAlarms
     private static string TimeLeft(DecisionSnapshot now, Refusal refusal)
     {
         if (refusal.Kind != AlarmKind.SetMayStrike) return "";
-        if (now.State.Host(new(refusal.Subject)) is not { IsClosed: false, OpenSwitches: [.., var newest] }) return "";
-        var left = now.State.Config.Timers.SetLifetime - now.View.SinceLearned(newest);
+        var left = PowerOffLifetime.Left(now.State, now.View, new(refusal.Subject));
         return left > TimeSpan.Zero ? $"; this ends by itself in {left.TotalSeconds:0} s" : "";
     }
 

@@ -12,6 +12,8 @@ internal static class SecretRoutes
         server.MapGet(ApiContract.Secrets, () => Task.FromResult(Of(model.Confirmed ?? ClusterState.Empty)));
         server.MapGet(ApiContract.DashboardUsers, () => Task.FromResult(
             (model.Now?.State.Users ?? []).ToDictionary(user => user.Name, user => $"{user.Role}".ToLowerInvariant())));
+        server.MapGet(ApiContract.ConfigUsers, () => Task.FromResult((model.Now?.State.Users ?? [])
+            .Select(user => new DashboardUserCommand(user.Name, $"{user.Role}".ToLowerInvariant(), user.Hash, "backup")).ToList()));
     }
 
     private static SecretsDto Of(ClusterState s) => new(

@@ -63,6 +63,9 @@ internal sealed class SelfTestHost(AgentContext agent)
             case SelfTestAction.Kill when configured is not null:
                 Kill();
                 break;
+            case SelfTestAction.Fence when configured is not null && request.Level is not null:
+                Order(new DrillHost(new(request.Target ?? ""), request.Operator) { Level = request.Level, Disposable = Name });
+                break;
             case SelfTestAction.Fence when configured is not null:
                 Order(new PowerHost(new(request.Target ?? ""), On: false, Force: false, request.Operator) { Disposable = Name });
                 break;

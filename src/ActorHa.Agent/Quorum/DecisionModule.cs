@@ -10,6 +10,7 @@ using ActorHa.Agent.Watching;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports;
+using ActorHa.Setup;
 using Akka.Actor;
 
 namespace ActorHa.Agent.Quorum;
@@ -31,7 +32,12 @@ public sealed class DecisionModule : IDisposable
         };
         fencing.OnDevicesChanged = _workers.CheckFencing;
         var seen = new JournalHeadFile(agent.Settings.StateDir);
-        var view = FirstView(agent.Who) with { CanMigrate = parts.Hypervisor is IMigratesVms, Keys = agent.Keys };
+        var view = FirstView(agent.Who) with
+        {
+            CanMigrate = parts.Hypervisor is IMigratesVms,
+            Keys = agent.Keys,
+            OtherAuthority = new MemberRecords(agent.Settings.StateDir).OtherAuthority,
+        };
         var engine = new DecisionEngine(view, seen.Read());
         agent.OnNewHead += head => _ = seen.Keep(head);
         agent.Alarms.AddFirst(() => agent.ReadModel.Now is { } now ? RefusalAlarms.Of(now, agent.ReadModel) : []);

@@ -45,7 +45,9 @@ public sealed class SetupModule
         Every(LookForTokens, "secrets", secrets.FollowAsync);
         Every(LookAtOthers, "revocation", module.NoticeRevocationAsync);
         Every(LookAtOthers, "other CA", module.NoticeOtherAuthorityAsync);
-        var revoked = $"the others have a new CA, so this machine was removed or replaced: run actorha member remove {agent.Who.Name} here";
+        Every(LookForTokens, "member records", module.KeepRecordsAsync);
+        var revoked = "the others have a new CA, so this machine was removed or replaced: "
+            + $"let it join again (actorha member replace {agent.Who.Name} on a host), or run actorha member remove {agent.Who.Name} here";
         var alarm = AlarmKind.Certificate.Raise(revoked, "revocation");
         agent.Alarms.Add(() => module._isRevoked ? [alarm] : [], AlarmTargets.Status | AlarmTargets.Log);
 
@@ -120,17 +122,28 @@ public sealed class SetupModule
     /// <summary>Two revoked machines can still be a majority of their own, so each host that was never heard is asked directly.</summary>
     private async Task NoticeOtherAuthorityAsync(CancellationToken stop)
     {
-        if (_agent.ReadModel.Now is not { View.Quorate: true } now) return;
+        if (_agent.ReadModel.Now is not { } now) return;
         List<MemberName> found = [];
         foreach (var peer in MemberAddress.AllOf(_agent.Settings).Skip(1))
         {
             var name = new MemberName(peer.Name);
-            if (!now.State.Config.Hosts.ContainsKey(name) || now.View.Peer(name).EverHeard) continue;
+            if (now.State.Config.Witnesses.Contains(name) || now.View.Peer(name).EverHeard) continue;
             using var etcd = EtcdAdmin.Of(_agent.Settings);
             if (!await etcd.AnswersAsync(peer, stop) && etcd.HasMetOtherAuthority) found.Add(name);
         }
 
-        if (!found.SequenceEqual(now.View.OtherAuthority)) _agent.Commands.Tell(new OtherAuthoritySeen([.. found]));
+        if (found.Count > 0) _agent.Commands.Tell(new OtherAuthoritySeen([.. found]));
+    }
+
+    private Task KeepRecordsAsync(CancellationToken stop)
+    {
+        if (_agent.ReadModel.Now is not { View: var view }) return Task.CompletedTask;
+        var records = new MemberRecords(_agent.Settings.StateDir);
+        if (!view.OtherAuthority.SequenceEqual(records.OtherAuthority)) records.KeepOtherAuthority(view.OtherAuthority);
+        var now = _time.GetUtcNow();
+        var isNoted = (now - records.LastMajority)?.Duration() < LookAtOthers;
+        if (view is { IsHost: true, Quorate: true } && !isNoted) records.NoteMajority(now);
+        return Task.CompletedTask;
     }
 
     private static async Task<IReadOnlyList<EtcdMember>?> ListAsync(EtcdAdmin etcd, CancellationToken stop)

@@ -12,11 +12,17 @@ internal static class TypedNameConfirmation
             await terminal.Error.WriteLineAsync("actorha: this must be confirmed at a terminal");
             return null;
         }
-        await terminal.Out.WriteAsync($"\n{question}, type its name: ");
-        await terminal.Out.FlushAsync(call.Cancel);
-        var typed = (await terminal.In.ReadLineAsync(call.Cancel))?.Trim() ?? "";
+        var typed = await ReadAsync(call, question);
         if (typed == name) return typed;
         await terminal.Error.WriteLineAsync("actorha: that is not its name, nothing was confirmed");
         return null;
+    }
+
+    /// <summary>Asks for a name, and returns what was typed.</summary>
+    public static async Task<string> ReadAsync(CommandContext call, string question)
+    {
+        await call.Terminal.Out.WriteAsync($"\n{question}, type its name: ");
+        await call.Terminal.Out.FlushAsync(call.Cancel);
+        return (await call.Terminal.In.ReadLineAsync(call.Cancel))?.Trim() ?? "";
     }
 }

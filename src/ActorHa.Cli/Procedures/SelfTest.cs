@@ -11,9 +11,6 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
 {
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromMinutes(10), PersonTimeout = TimeSpan.FromMinutes(20);
 
-    /// <summary>A host that still sends heartbeats this long after the order has not lost its power.</summary>
-    private static readonly TimeSpan PowerOffTimeout = TimeSpan.FromSeconds(60);
-
     private readonly TestGuest _guest = new(cluster, plan.Storage);
     private readonly TimeProvider _clock = cluster.Call.Terminal.Clock;
 
@@ -31,7 +28,7 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         foreach (var target in plan.Targets)
         {
             foreach (var move in target.Moves) await cluster.MoveAsync(move.Vm, move.Target!, mayRestart: false);
-            if (target.HasDevice) await FenceAsync(target.Host);
+            foreach (var (level, name) in target.Levels.Index()) await FenceAsync(target.Host, level, name);
             if (plan.PullsCord) await PullCordAsync(target.Host);
             foreach (var move in target.Moves) await cluster.MoveAsync(move.Vm, target.Host, mayRestart: false);
         }
@@ -51,6 +48,7 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         await cluster.WaitAsync(StepTimeout, status => Member(status, host).Protection?.Watchdog?.WhyNot);
         await cluster.WaitUntilReadyAsync(BootTimeout, plan.Undrilled);
         foreach (var move in target.Moves) await cluster.MoveAsync(move.Vm, host, mayRestart: false);
+        step.Proof = "watchdog";
         step.HasPassed = true;
     }
 
@@ -88,25 +86,32 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         await FinishAsync(step, _clock.GetElapsedTime(began));
     }
 
-    private async Task FenceAsync(string target)
+    /// <summary>Drills one fence level under the guest. The cluster switches the host on again, and ends a drill that fails.</summary>
+    private async Task FenceAsync(string target, int level, string levelName)
     {
         var (step, survivor) = await PrepareCutAsync("fence", target);
+        var index = (await cluster.StatusAsync()).Index;
         var (began, boot) = (_clock.GetTimestamp(), _guest.Last.Boot);
         // The host that takes the guest over gives the order, as in a real failover. With swapped plugs it never answers.
-        var order = _guest.AskAsync(survivor, SelfTestAction.Fence, target);
-        _host = await _guest.WaitForWriteAsync(FailoverTimeout, (host, record) => host != target && record.Boot != boot, Inspect);
+        var order = _guest.DrillAsync(survivor, target, level);
+        var drill = FenceDrillCommands.FollowAsync(cluster.Call, target, index, _ => Task.CompletedTask);
+        _host = await _guest.WaitForWriteAsync(FailoverTimeout, (host, record) => host != target && record.Boot != boot, _ => Inspect());
         await FinishAsync(step, _clock.GetElapsedTime(began));
-        await cluster.PowerOnAsync(target);
+
+        // The guest also fails over if a watchdog has covered for the device.
+        step.HasPassed = false;
+        cluster.Print($"  waiting for {target} to boot");
+        _ = await drill ?? throw new ProcedureException($"the drill of {target} has no result: see actorha history");
+        Inspect();
+        step.Proof = levelName;
+        step.HasPassed = true;
         await cluster.WaitUntilReadyAsync(BootTimeout);
 
-        void Inspect(StatusDto status)
+        void Inspect()
         {
             if (order.Exception?.InnerException is BadRequestException refusal) throw new ProcedureException(refusal.Message);
-            if (Member(status, target).Verdict != "alive" || _clock.GetElapsedTime(began) < PowerOffTimeout) return;
-            var cause = status.Members.FirstOrDefault(member => member.Verdict != "alive") is { } other
-                ? $"{other.Name} went silent and {target} did not, so their plugs are swapped"
-                : $"{target} is still running: its fence device did not carry out the power-off, or has switched another machine";
-            throw new ProcedureException($"{cause}. The power-off is still pending: start no guest until it has ended (docs/selftest.md)");
+            if (drill is { IsCompletedSuccessfully: true, Result: { Drill.Grade: FenceDrillCommands.Failed } end })
+                throw new ProcedureException(end.Because);
         }
     }
 
@@ -117,7 +122,9 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         HashSet<string> advised = [];
         cluster.Print($"Pull all power cords of {target} now, and of no other machine.");
         _host = await _guest.WaitForWriteAsync(PersonTimeout, (host, record) => host != target && record.Boot != boot, Inspect);
-        await FinishAsync(step, _guest.SinceWriteOn(target));
+        var outage = _guest.SinceWriteOn(target);
+        step.Proof = Member(await cluster.StatusAsync(), target).Protection?.ProvenOffBy;
+        await FinishAsync(step, outage);
         cluster.Print($"Plug {target} in again and switch it on, by its button or with actorha power on {target}.");
         await cluster.WaitUntilReadyAsync(BootTimeout);
 

@@ -6,14 +6,14 @@ namespace ActorHa.Cli.Procedures;
 /// <summary>Undoes a self-test, wherever it has ended. Every step can be repeated.</summary>
 internal sealed class SelfTestCleanUp(ClusterOperator cluster, SelfTestPlan plan)
 {
-    private static readonly TimeSpan FenceTimeout = TimeSpan.FromSeconds(30);
+    /// <summary>A failed drill ends within minutes, and its host withdraws the request when no command can take effect any more.</summary>
+    private static readonly TimeSpan FenceTimeout = TimeSpan.FromMinutes(10);
 
     private readonly TestGuest _guest = new(cluster, plan.Storage);
 
     public async Task RunAsync()
     {
-        var status = await cluster.WaitAsync(FenceTimeout, now =>
-            now.Members.FirstOrDefault(member => member.FenceRequest is not null) is { } host ? $"{host.Name} has a fence pending" : null);
+        var status = await cluster.WaitAsync(FenceTimeout, WhyFenceIsPending);
         foreach (var target in plan.Targets.Where(target => target.HasDevice && Member(status, target.Host).Off))
             await cluster.PowerOnAsync(target.Host);
         // Any host may have the guest's definition or its disk.
@@ -26,6 +26,13 @@ internal sealed class SelfTestCleanUp(ClusterOperator cluster, SelfTestPlan plan
             if (away.Count > 0) await cluster.WaitUntilReadyAsync(BootTimeout, plan.Undrilled);
             foreach (var move in away) await cluster.MoveAsync(move.Vm, target.Host, mayRestart: false);
         }
+    }
+
+    /// <summary>The alarm says how long that will last.</summary>
+    private static string? WhyFenceIsPending(StatusDto status)
+    {
+        if (status.Members.FirstOrDefault(member => member.FenceRequest is not null) is not { } host) return null;
+        return status.Alarms.FirstOrDefault(alarm => alarm.Name == "set-may-strike")?.Because ?? $"{host.Name} has a fence pending";
     }
 
     private async Task<string?> WhyHostIsAwayAsync(StatusDto status)

@@ -55,7 +55,9 @@ internal sealed class SelfTestCommand
         // The file is created now, so that a wrong path does not cost the result.
         await using var report = parsed.GetValue(_report) is { } path ? File.CreateText(path) : TextWriter.Null;
         var results = new SelfTestResults();
-        var (code, verdict) = await TestAsync(cluster, file.Save(plan), results);
+        using var hangUp = new HangUpWatcher(cluster.Call);
+        cluster = new(hangUp.Call);
+        var (code, verdict) = await TestAsync(new(hangUp.Call with { Cancel = hangUp.Interrupted }), file.Save(plan), results);
         foreach (var line in results.Report(inventory)) await report.WriteLineAsync(line);
         await report.FlushAsync(CancellationToken.None);
         if (code != ExitCodes.Ok) cluster.Print(verdict);

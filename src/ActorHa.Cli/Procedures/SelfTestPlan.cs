@@ -7,7 +7,11 @@ namespace ActorHa.Cli.Procedures;
 /// <param name="Host">The host.</param>
 /// <param name="HasDevice">The host has a fence device, and not only a watchdog.</param>
 /// <param name="Moves">The guests that leave it live, and return afterwards.</param>
-internal sealed record SelfTestTarget(string Host, bool HasDevice, IReadOnlyList<PlannedMoveDto> Moves);
+internal sealed record SelfTestTarget(string Host, bool HasDevice, IReadOnlyList<PlannedMoveDto> Moves)
+{
+    /// <summary>The names of its fence levels. Each is drilled by itself.</summary>
+    public IReadOnlyList<string> Levels { get; init; } = [];
+}
 
 /// <summary>The self-test as the operator confirms it. The plan is saved until the clean-up is complete.</summary>
 internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget> Targets, bool PullsCord)
@@ -27,6 +31,9 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
         status = await cluster.WaitUntilReadyAsync(TimeSpan.Zero, undrilled);
         var site = await cluster.GetAsync<SiteDto>(ApiContract.Site);
         if (only is not null && !Hosts(status).Contains(only)) throw new ProcedureException($"there is no host {only}");
+        if (site.Members.FirstOrDefault(IsTooOld) is { } old)
+            throw new ProcedureException(
+                $"{old.Name} has version {old.Version}, which cannot drill a single fence level: upgrade it first");
         List<SelfTestTarget> targets = [];
         foreach (var host in hosts)
         {
@@ -34,21 +41,26 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
             if (SelfTestGuards.WhyNotCut(status, site, host, live.Select(vm => vm.Vm)) is { } why) throw new ProcedureException(why);
             var hasDevice = Member(status, host).Protection?.Watchdog is not { IsOnlyFence: true };
             if (!hasDevice && !pullsCord) throw new ProcedureException($"{host} has no device that could cut its power: add --pull-cord");
-            targets.Add(new(host, hasDevice, live));
+            var levels = Member(status, host).Protection?.Levels ?? [];
+            targets.Add(new(host, hasDevice, live) { Levels = [.. levels.Select(level => level.Name)] });
         }
         if (targets.Count == 0) throw new ProcedureException("the test cannot cut this machine's power: type it on another member");
         return new(storage, targets, pullsCord) { Undrilled = undrilled };
     }
+
+    private static bool IsTooOld(MemberWordDto member) => Version.TryParse(member.Version, out var version) && version < new Version(0, 6);
 
     public IEnumerable<string> Describe()
     {
         foreach (var host in Undrilled)
             yield return $"First the watchdog of {host} is drilled: it RESETS that host, while no guest is there.";
         yield return $"The test creates the guest {TestGuest.Name} on {Storage}, moves it, and kills it. Then:";
-        foreach (var (host, hasDevice, moves) in Targets)
+        foreach (var target in Targets)
         {
+            var (host, _, moves) = target;
             if (moves.Count > 0) yield return $"  {string.Join(", ", moves.Select(vm => vm.Vm))}: moved live from {host}, and back later.";
-            if (hasDevice) yield return $"  The power of {host} is CUT under the test guest, and switched on again.";
+            foreach (var level in target.Levels)
+                yield return $"  The power of {host} is CUT under the test guest by {level}, and switched on again.";
             if (PullsCord) yield return $"  You pull the power cords of {host}.";
         }
         yield return "While a host is off, the site has one member less to survive another failure.";

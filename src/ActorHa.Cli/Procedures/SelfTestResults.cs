@@ -16,6 +16,9 @@ internal sealed class SelfTestStep
 
     public SelfTestWriteCheck? Writes { get; set; }
 
+    /// <summary>What has proven the host off.</summary>
+    public string? Proof { get; set; }
+
     public bool HasPassed { get; set; }
 }
 
@@ -50,7 +53,7 @@ internal sealed class SelfTestResults
 
     private List<string[]> Rows(Func<string, string> nameOf) =>
     [
-        ["STEP", "FIRST WRITE", "FORECAST", "LOST", "DOUBLED", "RESULT"],
+        ["STEP", "FIRST WRITE", "FORECAST", "LOST", "DOUBLED", "RESULT", "PROOF"],
         .. Steps.Select(step => new[]
         {
             step.Host is null ? step.Name : $"{step.Name} {nameOf(step.Host)}",
@@ -59,6 +62,7 @@ internal sealed class SelfTestResults
             step.Writes is null ? "-" : $"{step.Writes.Value.Lost}",
             step.Writes is null ? "-" : $"{step.Writes.Value.Doubled}",
             step.HasPassed ? "passed" : Outcome,
+            step.Proof ?? "-",
         }),
     ];
 }

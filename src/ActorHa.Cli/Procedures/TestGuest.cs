@@ -27,12 +27,12 @@ internal sealed class TestGuest(ClusterOperator cluster, string storage)
     /// </summary>
     public TimeSpan SinceWriteOn(string host) => _clock.GetElapsedTime(_lastSeenAt[host]);
 
-    public Task<SelfTestAnswerDto> AskAsync(string host, SelfTestAction action, string? target = null, int from = 0) =>
-        cluster.Call.Agent.RequestAsync<SelfTestRequest, SelfTestAnswerDto>(
-            ApiContract.SelfTest,
-            new(host, action, storage, cluster.Call.Terminal.Operator) { Target = target, From = from },
-            action == SelfTestAction.Read ? ReadTimeout : ClusterOperator.StepTimeout,
-            cluster.Call.Cancel);
+    public Task<SelfTestAnswerDto> AskAsync(string host, SelfTestAction action, int from = 0) =>
+        SendAsync(new(host, action, storage, cluster.Call.Terminal.Operator) { From = from });
+
+    /// <summary>Has a host drill one fence level of another, on which this guest may run.</summary>
+    public Task DrillAsync(string host, string target, int level) =>
+        SendAsync(new(host, SelfTestAction.Fence, storage, cluster.Call.Terminal.Operator) { Target = target, Level = level });
 
     /// <summary>Reads the disk wherever the guest runs, until it has a new record there that fits. Returns that host.</summary>
     /// <param name="timeout">The limit for the whole wait.</param>
@@ -74,6 +74,13 @@ internal sealed class TestGuest(ClusterOperator cluster, string storage)
 
     /// <summary>Reads what was written since the last look, so that a loss of it would be noticed.</summary>
     public async Task CatchUpAsync(string host) => Note(host, await ReadAsync(host, Last.Sector + 1));
+
+    private Task<SelfTestAnswerDto> SendAsync(SelfTestRequest request) =>
+        cluster.Call.Agent.RequestAsync<SelfTestRequest, SelfTestAnswerDto>(
+            ApiContract.SelfTest,
+            request,
+            request.Action == SelfTestAction.Read ? ReadTimeout : ClusterOperator.StepTimeout,
+            cluster.Call.Cancel);
 
     private async Task<List<TestRecordDto>> ReadAsync(string host, int from)
     {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Recovery;
@@ -8,28 +7,9 @@ internal static class BackupGuestsFile
 {
     public const string Name = "guests.json";
 
-    private const int MaxBytes = 4 << 20;
-    private static readonly JsonSerializerOptions Json = new(CliJson.Default) { WriteIndented = true, RespectNullableAnnotations = true };
-
-    public static string Print(IReadOnlyList<SavedGuestDto> guests) => JsonSerializer.Serialize(guests, Json) + "\n";
-
     /// <summary>The guests in the file beside a cluster's configuration; null if there is no such file.</summary>
     /// <exception cref="BadRequestException">The file is damaged.</exception>
-    public static List<SavedGuestDto>? Beside(string configuration)
-    {
-        var file = new FileInfo(Path.Combine(Path.GetDirectoryName(Path.GetFullPath(configuration))!, Name));
-        if (!file.Exists) return null;
-        if (file.Length > MaxBytes) throw new BadRequestException(Terminal.Plain($"{file} is larger than {MaxBytes >> 20} MiB"));
-        try
-        {
-            var guests = JsonSerializer.Deserialize<List<SavedGuestDto?>>(File.ReadAllText(file.FullName), Json);
-            return guests?.OfType<SavedGuestDto>().ToList();
-        }
-        catch (JsonException e)
-        {
-            throw new BadRequestException(Terminal.Plain($"{file}:{e.LineNumber + 1}: expected the guests of a backup: {e.Message}"));
-        }
-    }
+    public static List<SavedGuestDto>? Beside(string configuration) => BackupFile.Read<SavedGuestDto>(configuration, Name);
 
     /// <summary>Describes what will become of the guests that ran.</summary>
     public static IEnumerable<string> Describe(IReadOnlyList<SavedGuestDto> guests)

@@ -47,7 +47,7 @@ internal sealed class ForcedMemberRemoval(CommandContext call, SetupMachine mach
 
         await StopAgentAsync(others, state.Config);
         if (isHost) await ReleaseHostAsync(settings, state);
-        return new MemberChanges(call, machine).Leave(settings);
+        return new MachineDeparture(call, machine).Leave(settings);
     }
 
     private async Task<ClusterState> ReadStateAsync(MemberSettings settings)

@@ -5,7 +5,6 @@ using ActorHa.Cli.Setup;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Core.Wire;
-using ActorHa.Ports.Api;
 using ActorHa.Setup;
 
 namespace ActorHa.Cli.Recovery;
@@ -23,7 +22,7 @@ internal sealed class LostMemberCheck(CommandContext call, MemberSettings settin
     /// <exception cref="SetupException">This member is not alone.</exception>
     public async Task RequireNoAnswerAsync(string ifQuorate)
     {
-        var status = await StatusAsync();
+        var status = await new SetupMachine(call).StatusAsync();
         if (status is { Quorate: true }) throw new SetupException($"the cluster has a majority: {ifQuorate}");
         var heard = (status?.Members ?? [])
             .Where(member => member.Name != status!.Member && member.Verdict is "alive" or "degraded")
@@ -60,18 +59,6 @@ internal sealed class LostMemberCheck(CommandContext call, MemberSettings settin
     private static void Require(IReadOnlyCollection<MemberName> heard, IReadOnlyCollection<MemberName> poweredOn)
     {
         if (LastHost.WhyNotAlone(heard, poweredOn) is { } why) throw new SetupException(why);
-    }
-
-    private async Task<StatusDto?> StatusAsync()
-    {
-        try
-        {
-            return await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
-        }
-        catch (NoAnswerException)
-        {
-            return null;
-        }
     }
 
     private async Task<MemberName[]> AskEtcdAsync()

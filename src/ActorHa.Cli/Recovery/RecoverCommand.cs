@@ -33,17 +33,19 @@ internal sealed class RecoverCommand(CommandContext call, SetupMachine machine)
         var copy = await journal.ReadAsync();
         var state = copy.State;
         if (LastHost.WhyNot(state, copy.View) is { } why) throw new SetupException(why);
-        PrintPlan(state, settings.Name, await others.RequireNoneOnAsync(state.Config));
+        PrintPlan(state, settings, await others.RequireNoneOnAsync(state.Config));
         if (!await others.ConfirmAsync(LastHost.OtherHosts(state, settings.Name))) return ExitCodes.Bad;
 
-        var first = LastHost.Recover(state, copy.Head, LocalJournal.Seen(settings), copy.View, call.Terminal.Operator);
+        var areWitnessesOff = await ConfirmWitnessesAsync(state, settings.Name);
+        var view = copy.View with { Boot = new((await File.ReadAllTextAsync(settings.BootIdFile, call.Cancel)).Trim()) };
+        var first = LastHost.Recover(state, copy.Head, LocalJournal.Seen(settings), view, call.Terminal.Operator, areWitnessesOff);
         machine.Print("Preparing the recovered journal.");
         await journal.PrepareAsync(first);
         await SwitchAsync(settings, state.Config, others, journal);
         machine.Print($"{settings.Cluster} is recovered on {settings.Name}. The former journal is kept in {journal.Former}.");
         var hasProxmoxQuorum = ProxmoxQuorumStep.Run(machine, settings, state, call.Cancel);
         PrintNextSteps(first.State);
-        var exitCode = await WaitForGuestsAsync(first.State);
+        var exitCode = await WaitForGuestsAsync(first.State, settings.Name);
         return hasProxmoxQuorum ? exitCode : ExitCodes.NeedsAttention;
     }
 
@@ -73,27 +75,47 @@ internal sealed class RecoverCommand(CommandContext call, SetupMachine machine)
         }
     }
 
-    private void PrintPlan(ClusterState s, MemberName self, IReadOnlyDictionary<MemberName, Power> power)
+    /// <summary>A witness runs no guests, so a recovery is safe without this. But one that runs could still power this host off.</summary>
+    private async Task<bool> ConfirmWitnessesAsync(ClusterState s, MemberName self)
     {
+        foreach (var witness in LastHost.FencingWitnesses(s, self))
+        {
+            machine.Print($"Unless {witness} is off too, the guests wait {Spans.Of(s.Config.Timers.SetLifetime)}. Press Enter for that.");
+            if (await TypedNameConfirmation.ReadAsync(call, $"If {witness} is switched off") != witness.Value) return false;
+        }
+
+        return true;
+    }
+
+    private void PrintPlan(ClusterState s, MemberSettings settings, IReadOnlyDictionary<MemberName, Power> power)
+    {
+        var self = settings.Name;
         var hosts = string.Join(" and ", power.Keys);
         var guests = s.Config.Vms.Keys.Where(vm => s.Vm(vm).Wanted).Select(vm => vm.Value).DefaultIfEmpty("none");
         machine.Print("");
         machine.Print($"{self} will go on as the only member of {s.Config.Name}. The guests that are to run: {string.Join(", ", guests)}.");
+        machine.Print(new MemberRecords(settings.StateDir).LastMajority is { } last
+            ? $"It last had a majority at {last.UtcDateTime:yyyy-MM-dd HH:mm}Z."
+            : "It has not noted when it last had a majority.");
         machine.Print($"Its copy of the journal ends at entry {s.Index}. Anything that the others decided later is lost.");
+        machine.Print("Guests of libvirt and Proxmox VE that run here keep running, even if you have started them by hand.");
         foreach (var (host, reading) in power)
             machine.Print(reading == Power.Off ? $"The fence device reports that {host} is off." : $"The power of {host} cannot be read.");
         machine.Print("");
         machine.Print($"If {hosts} is still running, guests will run twice and destroy their disks.");
-        machine.Print($"From now on, do not switch {hosts} on unless {self} is running and the network between them works.");
     }
 
     private void PrintNextSteps(ClusterState s)
     {
-        machine.Print("Nothing can fail over until you have replaced the other members, one after the other:");
-        foreach (var member in LostMembers.Of(s)) machine.Print($"  actorha member replace {member}");
+        machine.Print("Nothing can fail over until you have replaced the other members, in this order:");
+        var lost = LostMembers.InOrderOfReplacement(s).ToList();
+        foreach (var member in lost) machine.Print($"  actorha member replace {member}");
+        if (lost is not [var first, _, ..]) return;
+        machine.Print($"Keep {string.Join(" and ", lost[1..])} off until the old machine of {first} has joined again, or is wiped.");
+        machine.Print("Together the lost machines are a majority of the former cluster, and could start the guests a second time.");
     }
 
-    private async Task<int> WaitForGuestsAsync(ClusterState s)
+    private async Task<int> WaitForGuestsAsync(ClusterState s, MemberName self)
     {
         await machine.StartAgentAsync();
         if (s.IsObserving || s.Maintenance is not null)
@@ -104,10 +126,10 @@ internal sealed class RecoverCommand(CommandContext call, SetupMachine machine)
             return ExitCodes.Ok;
         }
 
-        var lifetime = s.Config.Timers.SetLifetime;
-        machine.Print($"Stopped guests start in {Spans.Of(lifetime)}, when no earlier power-off command can take effect any more.");
-        machine.Print("That also happens if you interrupt this command now.");
-        var down = await WatchAsync(lifetime + StartTimeout);
+        machine.Print("Starting the guests. That goes on if you interrupt this command.");
+        if (!s.Host(self).OpenSwitches.IsEmpty)
+            await Countdown.RunAsync(call, s.Config.Timers.SetLifetime, "until no earlier power-off command can take effect");
+        var down = await WatchAsync(StartTimeout);
         foreach (var vm in down)
             machine.Print($"{vm.Name} is not running: {(string.IsNullOrEmpty(vm.Reason) ? "see actorha history" : vm.Reason)}");
         return down.Count == 0 ? ExitCodes.Ok : ExitCodes.NeedsAttention;

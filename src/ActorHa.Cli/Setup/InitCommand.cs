@@ -26,6 +26,8 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         machine.Print("Starting the agent.");
         await machine.StartAgentAsync();
         var config = await machine.RetryAsync("the configuration cannot be applied", ApplyAsync);
+        await RestoreUsersAsync();
+        await machine.EnableHookAsync(settings);
         File.Delete(_files.At(BackupGuestsFile.Name));
         var missing = MemberAddress.AllOf(settings).Where(m => members.All(voter => voter.IsLearner || voter.Name != m.Name)).ToList();
         if (missing.Count == 0)
@@ -61,6 +63,7 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
     private async Task<bool> InstallAsync(InitOptions options)
     {
         var saved = options.Config is { } file ? BackupGuestsFile.Beside(file) : null;
+        var users = options.Config is null ? null : BackupFile.Read<DashboardUserCommand>(options.Config, BackupFile.Users);
         foreach (var line in BackupGuestsFile.Describe(saved ?? [])) machine.Print(line);
         var dialog = new InitDialog(call.Terminal, options, new InitAnswers(call.Terminal, call.Terminal.InputIsTerminal && !options.Yes))
         {
@@ -86,7 +89,9 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         var text = ConfigVersionHeader.Without(plan.Text);
         SetupFiles.WritePrivate(_files.Cluster, $"{ConfigVersionHeader.For(1, text)}\n{text}");
         if (saved is null) File.Delete(_files.At(BackupGuestsFile.Name));
-        else SetupFiles.WritePrivate(_files.At(BackupGuestsFile.Name), BackupGuestsFile.Print(saved));
+        else SetupFiles.WritePrivate(_files.At(BackupGuestsFile.Name), BackupFile.Print(saved));
+        if (users is null) File.Delete(_files.At(BackupFile.Users));
+        else SetupFiles.WritePrivate(_files.At(BackupFile.Users), BackupFile.Print(users));
         SetupFiles.WritePublic(_files.Founding, "");
         _files.Install(setup, Certificates.NewMember(setup.Authority, self.Name, self.Address, now));
         if (dashboard is not null) machine.Print($"The dashboard's password is {dashboard}. Only its hash is kept, so note it now.");
@@ -120,6 +125,18 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         };
         var result = await call.Agent.PostAsync(ApiContract.ConfigApply, command, call.Cancel);
         return result.Accepted ? config : throw new SetupException(result.Because);
+    }
+
+    private async Task RestoreUsersAsync()
+    {
+        foreach (var user in BackupFile.Read<DashboardUserCommand>(_files.Cluster, BackupFile.Users) ?? [])
+        {
+            var command = user with { Operator = call.Terminal.Operator };
+            var result = await call.Agent.PostAsync(ApiContract.DashboardUsers, command, call.Cancel);
+            machine.Print($"The dashboard's user {user.Name} {(result.Accepted ? "is restored" : $"is not restored: {result.Because}")}.");
+        }
+
+        File.Delete(_files.At(BackupFile.Users));
     }
 
     private void AdviseOnProxmox(MemberAddress? witness)

@@ -26,13 +26,9 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
     {
         var token = JoinToken.Parse(text);
         using var held = machine.Lock();
-        if (!File.Exists(_files.Member)) await InstallAsync(new JoinClient(token));
+        var former = File.Exists(_files.Member) ? machine.Settings() : null;
+        if (former is null || !Belongs(former, token)) await InstallAsync(new JoinClient(token), former);
         var settings = machine.Settings();
-        var isSameCluster = settings.Etcd.Tls is { } tls
-            && Certificates.Fingerprint(File.ReadAllText(tls.CaFile)).AsSpan().SequenceEqual(token.Fingerprint);
-        if (!isSameCluster)
-            throw new SetupException(
-                $"this machine is {settings.Name} of another cluster, {settings.Cluster}: first run actorha member remove {settings.Name}");
         if (!File.Exists(_files.Joining))
         {
             machine.Print($"This machine is already {settings.Name} of {settings.Cluster}.");
@@ -47,6 +43,7 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
         await machine.StartAgentAsync();
         var status = await machine.RetryAsync("the cluster has no configuration: finish actorha init", ConfiguredStatusAsync);
         await WaitForReportsAsync(voters);
+        await machine.EnableHookAsync(settings);
         File.Delete(_files.Joining);
         machine.Print($"{settings.Name} has joined {settings.Cluster}.");
         var issuer = MemberAddress.AllOf(settings).FirstOrDefault(member => member.Address.Equals(token.Server))?.Name ?? $"{token.Server}";
@@ -88,10 +85,11 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
             : throw new SetupException("none is in the journal");
 
     /// <summary>Runs all checks, and then writes this member's files.</summary>
-    private async Task InstallAsync(JoinClient server)
+    private async Task InstallAsync(JoinClient server, MemberSettings? former)
     {
         var offer = await server.AskAsync(call.Cancel);
         var now = call.Terminal.Clock.GetUtcNow();
+        if (former is not null) await RetireAsync(former, offer);
         SetupMachine.Refuse([.. ClockObstacle(now, offer.Now), .. machine.Obstacles(offer.Member, offer.IsWitness, offer.HasDashboard)]);
         if (!File.Exists(_files.Joining)) SetupFiles.WritePrivate(_files.Joining, RandomNumberGenerator.GetHexString(64));
         var setup = await server.ClaimAsync(await File.ReadAllBytesAsync(_files.Joining, call.Cancel), call.Cancel);
@@ -102,6 +100,42 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
         SetupMachine.Refuse(MembershipChecks.WhyNotJoin(setup.Self, members, version, machine.EtcdVersion()!));
         machine.Print($"Joining {setup.Cluster} as {setup.Self.Name}.");
         _files.Install(setup, own);
+        File.Delete(_files.Rejoining);
+    }
+
+    /// <summary>Whether this machine's files are those of the token's cluster as it is now.</summary>
+    private bool Belongs(MemberSettings settings, JoinToken token)
+    {
+        if (File.Exists(_files.Rejoining) || settings.Etcd.Tls is not { } tls) return false;
+        var hasSameAuthority = Certificates.Fingerprint(File.ReadAllText(tls.CaFile)).AsSpan().SequenceEqual(token.Fingerprint);
+        return hasSameAuthority && (File.Exists(_files.Joining) || !MachineDeparture.IsExcluded(settings));
+    }
+
+    /// <summary>
+    /// The machine was this member before the cluster replaced it. Its hook stays in place throughout, and refuses every managed guest
+    /// while no agent answers.
+    /// </summary>
+    private async Task RetireAsync(MemberSettings former, JoinOffer offer)
+    {
+        var isSameMember = offer.Cluster == former.Cluster && offer.Member.Name == former.Name.Value && _files.AreUsedBy(former);
+        if (!isSameMember || await IsInServiceAsync(former))
+            throw new SetupException(
+                $"this machine is {former.Name} of another cluster, {former.Cluster}: first run actorha member remove {former.Name}");
+        var departure = new MachineDeparture(call, machine);
+        await departure.CheckAsync();
+        machine.Print($"{former.Cluster} has gone on without this machine. It keeps its hook, its own settings and its history.");
+        SetupFiles.WritePublic(_files.Rejoining, "");
+        departure.RetireJournal(former);
+    }
+
+    /// <summary>
+    /// Another cluster may have the same names. Lost members that have a majority of their own soon notice their exclusion.
+    /// </summary>
+    private async Task<bool> IsInServiceAsync(MemberSettings former)
+    {
+        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < ReportsWithin; await Task.Delay(500, call.Cancel))
+            if (MachineDeparture.IsExcluded(former) || await machine.StatusAsync() is not { Quorate: true }) return false;
+        return true;
     }
 
     internal static IEnumerable<string> ClockObstacle(DateTimeOffset own, DateTimeOffset cluster)

@@ -21,6 +21,7 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
 
     private readonly SetupFiles _files = machine.Files;
     private readonly SecretCommands _secrets = new(call, machine);
+    private readonly MachineDeparture _departure = new(call, machine);
 
     /// <summary>
     /// Whether a removed member's secrets are revoked. That needs a CA key that only hosts have, or a rotation to such a key.
@@ -76,10 +77,16 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
         using var etcd = EtcdAdmin.Of(settings);
         var members = await etcd.ListAsync(call.Cancel);
         await CheckAsync(name, etcd, members, mayKeepVms: _ => false);
+        var lostWitnesses = config.Witnesses.Where(witness => !isWitness && members.All(voter => voter.Name != witness.Value));
+        foreach (var witness in lostWitnesses)
+            machine.Print($"Keep the old machine of {name} off until that of {witness} has joined again, or is wiped.");
         if (!yes && !call.Terminal.Confirm($"Take the vote of {name} away, so that a new machine can join in its place?"))
             return ExitCodes.Bad;
         await RemoveVoteAsync(etcd, name);
         await RevokeAsync(name, isRequested: false);
+        if (machine.IsProxmox)
+            foreach (var line in ProxmoxReplacement.Steps(call.Terminal.Host, MemberAddress.AllOf(settings)[0], member, isWitness))
+                machine.Print(line);
         await machine.PrintTokenAsync(settings, member, isWitness);
         return ExitCodes.Ok;
     }
@@ -90,22 +97,17 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
         var settings = machine.Settings();
         var isSelf = name == settings.Name.Value;
         using var etcd = EtcdAdmin.Of(settings);
-        if (isSelf && (File.Exists(_files.Founding) || File.Exists(_files.Leaving))) return Leave(settings);
+        if (isSelf && (File.Exists(_files.Founding) || File.Exists(_files.Leaving))) return _departure.Leave(settings);
         if (!isSelf) RequireHost(settings);
 
         // The cluster was recovered without this machine. Its own etcd may still belong to the old majority, and is not asked.
-        if (isSelf && Generations.IsOnlyHeardOf(Recovery.LocalJournal.Seen(settings)))
-        {
-            await CheckOwnMachineAsync();
-            return Leave(settings);
-        }
+        if (isSelf && MachineDeparture.IsExcluded(settings)) return await _departure.LeaveExcludedAsync(settings);
         var members = await ListUnlessRevokedAsync(etcd, isSelf);
         var voter = members?.FirstOrDefault(m => !m.IsLearner && m.Name == name);
         if (members is null || (isSelf && (voter is null ? File.Exists(_files.Joining) : IsOnAnotherMachine(voter))))
         {
             // The member's join was never finished, or it has been replaced or removed.
-            await CheckOwnMachineAsync();
-            return Leave(settings);
+            return await _departure.LeaveExcludedAsync(settings);
         }
 
         await machine.WaitForAgentAsync();
@@ -118,7 +120,7 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
         var mayRun = Revokes && !config.Hosts.ContainsKey(new(name));
         var status = await CheckAsync(
             name, etcd, members, now => MembershipChecks.MayKeepVms(name, now, staysConfigured: invalid is not null), mayRun);
-        if (isSelf) await CheckOwnMachineAsync();
+        if (isSelf) await _departure.CheckAsync();
         // A cluster that only observes may be taken apart. actorha protect refuses while members are missing.
         if (invalid is not null && !status.Observing)
             throw new SetupException(
@@ -129,7 +131,7 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
         if (isConfigured && invalid is null) await ApplyAsync(current, text);
         new JoinTokenStore(_files, call.Terminal.Clock).Revoke(name);
         if (members.Any(m => !m.IsLearner && m.Name != name)) await RemoveVoteAsync(etcd, name);
-        if (isSelf) return Leave(settings);
+        if (isSelf) return _departure.Leave(settings);
         machine.Print($"{name} is no longer a member. If you still have its machine, run actorha member remove {name} there.");
         await RevokeAsync(name, isRequested: !isConfigured || invalid is null);
         return ExitCodes.Ok;
@@ -233,22 +235,6 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
         return status;
     }
 
-    /// <summary>Without its agent, a VM that the cluster manages would run unwatched, and an armed watchdog would reset the host.</summary>
-    private async Task CheckOwnMachineAsync()
-    {
-        if (machine.Run("systemctl", "is-active", "--quiet", SetupMachine.Agent) is not null) return;
-        var (status, site) = await MemberReportQuery.WithStatusAsync(call);
-        var running = site?.Members.FirstOrDefault(m => m.Name == status.Member)?.Word?.Vms ?? [];
-        if (running.Count > 0 && !status.Observing)
-            throw new SetupException($"{string.Join(", ", running)} still runs here: run actorha standby on {status.Member}");
-        if (status.ConfigNumber == 0) return;
-        var device = (await ConfigAsync()).Config.Hosts.GetValueOrDefault(new(status.Member))?.Watchdog?.Device;
-        var state = call.Terminal.Host.At($"/sys/class/watchdog/{Path.GetFileName(device)}/state");
-        if (device is not null && File.Exists(state) && File.ReadAllText(state).Trim() == "active")
-            throw new SetupException(
-                $"the watchdog {device} still runs, and would reset this host: move or stop its guests, reboot it, and repeat this");
-    }
-
     /// <summary>etcd refuses for a few seconds after another change, and a member that removes itself may not get to answer.</summary>
     private Task<bool> RemoveVoteAsync(EtcdAdmin etcd, string name) => machine.RetryAsync($"etcd does not remove {name}", async () =>
     {
@@ -256,23 +242,4 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
             await etcd.RemoveAsync(member, call.Cancel);
         return true;
     });
-
-    /// <summary>Stops this member's services, and puts aside what would keep the machine from joining again.</summary>
-    public int Leave(MemberSettings settings)
-    {
-        SetupFiles.WritePublic(_files.Leaving, "");
-        machine.Systemctl("disable", "--now", SetupMachine.Agent);
-        // After a boot, a hook would wait for an agent that no longer starts. One that still ran could install it again.
-        foreach (var hook in Hooks.AllHooks.Of(call.Terminal.Host).Where(hook => hook.IsHere))
-            foreach (var trouble in hook.Off().Trouble) machine.Print(trouble);
-        machine.Systemctl("disable", "--now", SetupMachine.Etcd);
-        var suffix = $".left-{call.Terminal.Clock.GetUtcNow():yyyyMMdd-HHmmss}";
-        if (Directory.Exists(_files.EtcdData)) Directory.Move(_files.EtcdData, _files.EtcdData + suffix);
-        foreach (var file in new[] { Path.Combine(settings.StateDir, "seen-head"), _files.Cluster, _files.Member }.Where(File.Exists))
-            File.Move(file, file + suffix);
-        foreach (var file in new[] { _files.AuthorityKey, _files.NextSecrets, _files.Founding, _files.Joining, _files.Leaving })
-            File.Delete(file);
-        machine.Print($"{settings.Name} has left {settings.Cluster}. The package can be removed: apt-get purge actorha");
-        return ExitCodes.Ok;
-    }
 }

@@ -125,6 +125,27 @@ internal sealed class SetupMachine(CommandContext call)
         });
     }
 
+    /// <summary>The status; null if the agent does not answer.</summary>
+    public async Task<StatusDto?> StatusAsync()
+    {
+        try
+        {
+            return await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
+        }
+        catch (NoAnswerException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>A host that has left a cluster has disabled Proxmox VE's hook, and its agent takes that script for installed.</summary>
+    public async Task EnableHookAsync(MemberSettings settings)
+    {
+        if (!IsProxmox || settings is not { Role: MemberRole.Host, Proxmox.InstallsHook: true }) return;
+        var hook = new Hooks.ProxmoxHook(call.Terminal.Host);
+        if (hook.Look(null) is { IsInstalled: true, IsOn: false, IsToFinish: false }) await HookCommands.OnAsync(call, hook.Driver);
+    }
+
     /// <summary>The agents restart after a change of the members. If this one stays away, the next step says so.</summary>
     public async Task WaitForAgentAsync()
     {

@@ -55,11 +55,15 @@ public sealed partial class CorosyncFile
     /// <summary>The QDevice's votes, which by default are one fewer than the nodes; 0 without a QDevice.</summary>
     public int DeviceVotes => _hasDevice ? _deviceVotes ?? Math.Max(Nodes.Count - 1, 0) : 0;
 
+    /// <summary>The address of the QDevice's server; null without a QDevice.</summary>
+    public string? DeviceHost { get; private set; }
+
     private void Read(string block, string key, string value, int line)
     {
         if ((block, key) == ("totem", "cluster_name")) (Name, NameLine) = (value, line);
         if ((block, key) == ("quorum", "two_node")) _isTwoNode = value == "1";
         if ((block, key) == ("device", "votes") && int.TryParse(value, CultureInfo.InvariantCulture, out var votes)) _deviceVotes = votes;
+        if ((block, key) == ("net", "host")) DeviceHost = value;
         if (block == "node") _nodes[^1].Settings.Add((key, value));
     }
 

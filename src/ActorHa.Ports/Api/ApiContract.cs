@@ -76,6 +76,11 @@ public static class ApiContract
     /// <summary>GET → each user's role by name. POST <see cref="DashboardUserCommand"/> → <see cref="CommandResult"/>.</summary>
     public const string DashboardUsers = "/dashboard/users";
 
+    /// <summary>
+    /// GET: for a backup, a list of the <see cref="DashboardUserCommand"/> that would create each of the dashboard's users.
+    /// </summary>
+    public const string ConfigUsers = "/config/users";
+
     /// <summary>POST <see cref="FencePeerCommand"/> → <see cref="CommandResult"/>; accepted when the other copy is outdated.</summary>
     public const string FencePeer = "/hook/fence-peer";
 

@@ -20,6 +20,9 @@ public sealed record SelfTestRequest(string Host, SelfTestAction Action, string 
 
     /// <summary>For <see cref="SelfTestAction.Fence"/>: the host to power off.</summary>
     public string? Target { get; init; }
+
+    /// <summary>For <see cref="SelfTestAction.Fence"/>: the fence level to drill, from 0. Null only powers the host off.</summary>
+    public int? Level { get; init; }
 }
 
 /// <summary>The actions that a host performs for the self-test.</summary>

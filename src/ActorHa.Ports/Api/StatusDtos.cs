@@ -242,8 +242,16 @@ public sealed record ProtectionDto(
     string? Drill = null,
     IReadOnlyDictionary<string, FenceCheckDto>? Checks = null)
 {
-    /// <summary>A drill has powered the host off with the plugs that are configured now.</summary>
+    /// <summary>Each fence level has powered the host off in a drill, with the plugs that are configured now.</summary>
     public bool IsDrilled { get; init; }
+
+    /// <summary>The host's fence levels, in order; null from an agent before 0.6.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<FenceLevelDto>? Levels { get; init; }
+
+    /// <summary>While the host is proven off: what gave the proof.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ProvenOffBy { get; init; }
 
     /// <summary>The host's watchdog; null = it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -72,7 +72,7 @@ internal sealed class ScriptedSite : IAsyncDisposable
     private MemberWordDto Report(string member)
     {
         var checks = Members.Keys.Select(host => new FenceCheckDto(host, true, "", 0, 0) { IdentifiesHost = DevicesIdentifyHosts });
-        return new(member, "0.5.0", "", new("0.5.0", 0, [], [.. checks], null, null, []));
+        return new(member, "0.6.0", "", new("0.6.0", 0, [], [.. checks], null, null, []));
     }
 
     private CommandResult Move(VmCommand move)

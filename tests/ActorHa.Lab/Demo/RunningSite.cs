@@ -111,7 +111,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         var patience = TimeSpan.FromMinutes(2);
         foreach (var host in site.Members.Where(member => member.Slot is not null).Select(member => member.Name))
         {
-            var drill = new FenceDrillCommand(host, "lab");
+            var drill = new FenceDrillCommand(host, "lab") { Force = true };
             await AwaitAsync(
                 $"a drill of {host} to begin", async () => (await PostAsync(Third, ApiContract.FenceDrill, drill)).Accepted, patience);
             async Task<ProtectionDto?> ProtectionAsync() => (await StatusAsync(Third))?.Members.Single(m => m.Name == host).Protection;

@@ -1,4 +1,5 @@
 using ActorHa.Lab;
+using ActorHa.Ports.Api;
 using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
@@ -43,6 +44,23 @@ public sealed class SmartPlugTests(ShellySite site, ITestOutputHelper output) : 
 [Trait("Length", "Long")]
 public sealed class RedfishTests(RedfishSite site, ITestOutputHelper output) : SiteTests<RedfishSite>(site, output)
 {
+    [SiteFact]
+    public async Task The_self_test_fails_if_the_watchdog_covers_for_a_BMC_that_ignores_the_power_off()
+    {
+        foreach (var vm in SiteFiles.Vms) await Site.CommandAsync(ApiContract.Vm, new VmCommand(vm, VmAction.Stop, null, "test"));
+        await UntilAsync("no guest", async () => (await Running.StatusAsync("witness"))!.Vms.All(vm => vm.Host is null));
+        await UntilAsync("all to answer", async () => (await Running.SiteAsync("witness"))?.Members.All(m => m.Word is not null) == true);
+        var boots = (await Lab.StatusAsync())["applejack"].Boots;
+        await Lab.ChassisAsync("ignores-set", "on");
+        var console = new MemberConsole(Lab, Say, $"dotnet {Needs.Artifacts}/actorha.dll");
+        var text = await console.RefusedAsync("witness", $"selftest --yes --storage {Site.Paths.Shared} --host applejack");
+        Assert.Matches("fence applejack .* FAILED", text);
+        Assert.DoesNotContain("clean-up is not complete", text);
+        Assert.Equal(boots + 1, (await Lab.StatusAsync())["applejack"].Boots);
+        Assert.All((await Running.StatusAsync("witness"))!.Members, member => Assert.Null(member.FenceRequest));
+        await RenewAsync();
+    }
+
     [SiteFact]
     public async Task A_hung_host_is_fenced_by_its_BMC_and_a_pulled_cord_is_recovered_by_the_watchdogs_time()
     {

@@ -64,7 +64,7 @@ public sealed class WatchdogDrillTests(UndrilledWatchdogSite site, ITestOutputHe
         Assert.True(code == 0, text);
         Assert.Matches($"watchdog drill of {Host} .* passed", text);
         // The wait for a watchdog has at least two digits.
-        Assert.Matches($@"pulled cord of {Host} +\d\d+\.\d s .* passed", text);
+        Assert.Matches($@"pulled cord of {Host} +\d\d+\.\d s .* passed +watchdog", text);
         Assert.Equal(Host, (await Site.VmAsync("mail"))!.Host);
         await RenewAsync();
     }

@@ -28,10 +28,12 @@ internal sealed class MemberConsole(LabClient lab, Action<string> say, string pr
     public Task<(int Code, string Text)> AttendAsync(string member, string command, Func<string, Task> person) =>
         FollowAsync(member, $"{program} {command}", person);
 
-    /// <summary>Runs a command at a terminal, and types one answer. It does <paramref name="then"/> when a line contains a text.</summary>
+    /// <summary>
+    /// Runs a command at a terminal, and types each word as an answer. It does <paramref name="then"/> when a line contains a text.
+    /// </summary>
     public Task<(int Code, string Text)> AnswerAsync(
         string member, string command, string answer, string? at = null, Func<Task>? then = null) =>
-        ExecuteAsync(member, $"sh -c \"echo {answer} | script -qec '{program} {command}' /dev/null\"", at, then);
+        ExecuteAsync(member, $"sh -c \"printf '%s\\n' {answer} | script -qec '{program} {command}' /dev/null\"", at, then);
 
     private Task<(int Code, string Text)> ExecuteAsync(string member, string command, string? at, Func<Task>? then) =>
         FollowAsync(member, command, line => at is not null && line.Contains(at, StringComparison.Ordinal) ? then!() : Task.CompletedTask);

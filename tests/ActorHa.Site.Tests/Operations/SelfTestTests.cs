@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ActorHa.Lab;
 using ActorHa.Ports.Api;
 using Xunit.Abstractions;
@@ -19,7 +20,7 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
         await Terminal.RunAsync("witness", $"{OnShare} --move-guests --report {Paths.Shared}/report.md");
         var report = await File.ReadAllTextAsync($"{Paths.Shared}/report.md");
         Say(report);
-        Assert.Matches(@"fence host 1 .* \| 0 \| 0 \| passed", report);
+        Assert.Matches(@"fence host 1 .* \| 0 \| 0 \| passed \| level 1 \(modular-server\)", report);
         Assert.Matches(@"fence host 2 .* \| 0 \| 0 \| passed", report);
         Assert.DoesNotMatch("applejack|rainbowdash|ppnrw|192.168|SNMPpass|/var/", report);
         await AssertCleanAsync(before);
@@ -35,7 +36,6 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
         await Lab.ChassisAsync("ignores-set", "on");
         Assert.Contains("did not carry out the power-off", await Terminal.RefusedAsync("witness", $"{OnShare} --host rainbowdash"));
         await Lab.ChassisAsync("ignores-set", "off");
-        await Site.AwaitAsync("a clean-up", async () => (await Terminal.TryAsync("witness", $"{OnShare} --clean-up")).Code == 0, Generous);
         await AssertCleanAsync(before);
     }
 
@@ -54,25 +54,40 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
         await AssertCleanAsync(before);
     }
 
-    [SiteFact("libvirtd ipmi_sim ipmitool")]
-    public async Task Swapped_plugs_fail_the_self_test_and_cut_no_power_under_a_real_guest()
+    [SiteFact("ipmi_sim ipmitool")]
+    public async Task Swapped_plugs_on_the_second_level_fail_the_self_test_and_cut_no_power_under_a_real_guest()
     {
-        await PrepareAsync("libvirt", "ipmi", "cluster.devices { of-applejack.port = 8002, of-rainbowdash.port = 8001 }");
+        await PrepareAsync("qemu", "ipmi", """
+            cluster.devices { of-applejack { port = 8002, check-guid = no }, of-rainbowdash { port = 8001, check-guid = no } }
+            cluster.hosts.applejack.fencing = [{ device = ims, plug = "1" }, { device = of-applejack, plug = "192.168.41.2" }]
+            cluster.hosts.rainbowdash.fencing = [{ device = ims, plug = "2" }, { device = of-rainbowdash, plug = "192.168.41.2" }]
+            """);
         var guests = await GuestProcessesAsync("applejack");
         Assert.Contains("first stop all guests", await Terminal.RefusedAsync("witness", $"{OnShare} --host rainbowdash"));
         Assert.Equal(guests, await GuestProcessesAsync("applejack"));
 
         foreach (var vm in SiteFiles.Vms) await Terminal.RunAsync("witness", $"vm stop {vm}");
         await StatusAsync("witness", "no guest", status => status.Vms.All(vm => vm.Host is null));
-        Assert.Contains("plugs are swapped", await Terminal.RefusedAsync("witness", $"{OnShare} --host rainbowdash"));
-        await Terminal.TryAsync("witness", "status");
+        var text = await Terminal.RefusedAsync("witness", $"{OnShare} --host rainbowdash");
+        Assert.Matches(
+            @"fence rainbowdash .* passed +level 1 .*\nfence rainbowdash .* FAILED", Regex.Replace(text, @"\n.* move to .*", ""));
+        Assert.Contains("plugs are swapped; the level is disarmed, and its outlet has its power back", text);
+        Assert.DoesNotContain("clean-up is not complete", text);
+        var after = (await Site.StatusAsync("witness"))!;
+        Assert.All(after.Members, member => Assert.True(member is { FenceRequest: null, Verdict: "alive" }, $"{member}"));
+        Assert.Equal(2, after.Alarms.Count(alarm => alarm.Because.Contains("level 2 is disarmed", StringComparison.Ordinal)));
+    }
 
-        // The way back of docs/selftest.md.
-        await PowerOffAsync("rainbowdash");
-        await PowerOnAsync("rainbowdash");
-        await StatusAsync("witness", "no pending fence", status => status.Quorate && status.Members.All(m => m.FenceRequest is null));
-        await PowerOnAsync("applejack");
-        await Terminal.RunAsync("witness", "selftest --clean-up");
+    [SiteFact("script")]
+    public async Task A_terminal_that_closes_while_a_host_is_off_ends_the_test_like_Ctrl_C()
+    {
+        var before = await PrepareAsync("qemu");
+        await Terminal.AnswerAsync(
+            "witness", $"{OnShare} --host rainbowdash", "", "to boot", () => Terminal.ShellAsync("witness", "pkill -KILL -x script"));
+        await StatusAsync("witness", "the test guest to be removed", status => status.Vms.Count == SiteFiles.Vms.Count);
+        await Site.AwaitAsync(
+            "the end", async () => (await Terminal.ExecuteAsync("witness", "pgrep -f [s]elftest.--")).Code == 1, Generous);
+        await AssertCleanAsync(before);
     }
 
     /// <summary>Returns the journal's newest entry.</summary>

@@ -27,7 +27,7 @@ public sealed class LastHostTests(ITestOutputHelper output) : InstalledSiteTests
         await StatusAsync("applejack", "the advice", status => status.RecoveryAdvice is not null);
         await Site.AwaitAsync("Proxmox to lose its quorum", async () => !await HasProxmoxQuorumAsync("applejack"), Generous);
 
-        var (code, text) = await Terminal.AnswerAsync("applejack", "cluster recover", "rainbowdash");
+        var (code, text) = await Terminal.AnswerAsync("applejack", "cluster recover", "rainbowdash witness");
         Assert.True(code == 0, text);
         Assert.True(await HasProxmoxQuorumAsync("applejack"));
         Assert.Equal(guests, await GuestProcessesAsync("applejack"));
@@ -49,7 +49,8 @@ public sealed class LastHostTests(ITestOutputHelper output) : InstalledSiteTests
             Assert.Contains("actorha cluster recover", (await Terminal.TryAsync(Last, command)).Text.ReplaceLineEndings(" "));
         Assert.Equal(2, (await Terminal.AnswerAsync(Last, "cluster recover", "yes")).Code);
 
-        var (code, text) = await Terminal.AnswerAsync(Last, "cluster recover", "applejack", "is recovered on", () => PowerOnAsync(Lost));
+        var (code, text) =
+            await Terminal.AnswerAsync(Last, "cluster recover", "applejack witness", "is recovered on", () => PowerOnAsync(Lost));
         Assert.True(code == 0, text);
         var guests = await GuestProcessesAsync(Last);
         Assert.Equal(SiteFiles.Vms.Count, guests.Length);
@@ -70,7 +71,7 @@ public sealed class LastHostTests(ITestOutputHelper output) : InstalledSiteTests
     private async Task ReturnBeforeTheSwitchAsync()
     {
         await StatusAsync(Last, "the advice", status => status.RecoveryAdvice is not null);
-        var (code, text) = await Terminal.AnswerAsync(Last, "cluster recover", "applejack", "Preparing", () => PowerOnAsync(Lost));
+        var (code, text) = await Terminal.AnswerAsync(Last, "cluster recover", "applejack witness", "Preparing", () => PowerOnAsync(Lost));
         Assert.True(code == 1, text);
         await Site.AwaitReadyAsync(Say, Generous);
         Assert.Equal(1, (await Site.StatusAsync(Last))!.Lineage);
@@ -95,6 +96,7 @@ public sealed class LastHostTests(ITestOutputHelper output) : InstalledSiteTests
 
     private async Task MakeWholeAsync()
     {
+        // The way of earlier versions still works. RecoveryProcedure follows the manual.
         foreach (var member in Lost) await Terminal.RunAsync(member, $"member remove {member} --yes");
         foreach (var member in Lost.Reverse())
             await JoinAsync(member, MemberConsole.Tokens(await Terminal.RunAsync(Last, $"member replace {member} --yes"))[0]);

@@ -19,7 +19,6 @@ public sealed class RebuildTests(ITestOutputHelper output) : InstalledSiteTests(
         await ReaddressAsync("witness", 23);
         await StatusAsync("applejack", "the witness to be silent", status => status.Members.Any(member => member.Verdict == "silent"));
         var token = MemberConsole.Tokens(await Terminal.RunAsync("applejack", "member replace witness 192.168.41.23 --yes"))[0];
-        await Terminal.RunAsync("witness", "member remove witness --yes");
         await JoinAsync("witness", token);
         await BothRunAsync();
 

@@ -6,11 +6,9 @@ namespace ActorHa.Site.Tests;
 
 /// <summary>The procedures of docs/outages.md and docs/recover.md, typed as they stand there, on the libvirt tutorial's site.</summary>
 [Trait("Length", "Long")]
-public sealed class ProcedureTests(ITestOutputHelper output) : TutorialSiteTests(output, "tutorial-libvirt.md")
+public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure(output, "tutorial-libvirt.md")
 {
     private const string Installation = "Install the packages";
-
-    private static string Manual => File.ReadAllText(PathOf("outages.md")) + File.ReadAllText(PathOf("recover.md"));
 
     [PackageFact]
     public async Task The_guest_comes_back_after_a_pulled_cord_a_power_failure_the_loss_of_two_members_and_a_rebuild()
@@ -18,8 +16,10 @@ public sealed class ProcedureTests(ITestOutputHelper output) : TutorialSiteTests
         await FollowAsync(Installation, "Create the cluster", "Join the other two", "End observe mode", "Add a guest");
         await PulledCordAsync();
         await PowerFailureAsync();
-        await LastHostAsync();
-        await MakeWholeAsync();
+        await RestoreSnapshotAsync();
+        await RecoverAndMakeWholeAsync("virsh start mail");
+        await AwaitMailAsync("pve1");
+        await LeaveForGoodAsync();
         await RebuildAsync();
     }
 
@@ -50,36 +50,43 @@ public sealed class ProcedureTests(ITestOutputHelper output) : TutorialSiteTests
         await StepAsync("witness", "actorha status");
     }
 
-    private async Task LastHostAsync()
+    /// <summary>The runbook docs/alarms/read-only.md.</summary>
+    private async Task RestoreSnapshotAsync()
     {
+        var page = await File.ReadAllTextAsync(PathOf("alarms/read-only.md"));
+        var blocks = page.Replace("FILE", $"{Shared}/snapshot.db").Split("```");
+        await Console.ShellAsync("pve1", blocks[1]);
+        await TypeAsync("pve1", "actorha vm move mail pve1", _ => null);
         await TypeAsync("pve1", "actorha vm move mail pve2", _ => null);
+        foreach (var member in Members) await TypeAsync(member, "systemctl stop actorha-agent actorha-etcd", _ => null);
+        foreach (var member in Members) await Console.ShellAsync(member, blocks[3]);
+        foreach (var member in Members) await TypeAsync(member, "systemctl start actorha-etcd actorha-agent", _ => null);
+        await AwaitStatusAsync("pve1", "does not extend what was seen");
+        await TypeAsync("pve1", "actorha journal accept", _ => "office");
+        foreach (var member in Members)
+            await Site.AwaitAsync("one cluster", async () => await Site.StatusAsync(member) is { Lineage: 2, Quorate: true }, Generous);
         await AwaitMailAsync("pve2");
-        await Lab.PowerOffAsync("witness");
-        await PullCordAsync("pve2");
-
-        await AwaitStatusAsync("pve1", "actorha cluster recover");
-        await StepAsync("pve1", "actorha cluster recover", "pve2");
-        await AwaitMailAsync("pve1");
     }
 
-    private async Task MakeWholeAsync()
+    /// <summary>pve2 is replaced while it is off, returns, and leaves.</summary>
+    private async Task LeaveForGoodAsync()
     {
-        new LabNetwork(Description).SetBmc("pve2", isReachable: true);
-        foreach (var member in Members.Except(["pve1"]))
-        {
-            await Lab.PowerOnAsync(member);
-            await Site.AwaitAsync($"{member} to boot", async () => await Site.StatusAsync(member) is not null, Generous);
-            await TypeAsync(member, Documented("actorha member remove pve2").Replace("pve2", member), _ => null);
-            await TypeAsync("pve1", Documented("actorha member replace pve2").Replace("pve2", member), _ => null);
-            await TypeAsync(member, "actorha join TOKEN1", _ => null);
-        }
-
-        await StepAsync("pve1", "actorha doctor");
-        await AwaitHealthAsync();
+        await Lab.PowerOffAsync("pve2");
+        await Site.AwaitAsync("silence", async () => (await Site.StatusAsync("pve1"))?.Members[1].BeatAgeMs > 15_000, Generous);
+        await StepAsync("pve1", "actorha member replace pve2");
+        await Lab.PowerOnAsync("pve2");
+        await AwaitStatusAsync("pve2", "new CA");
+        await StepAsync("pve2", "actorha member remove pve2");
+        Assert.Equal("", await Console.ShellAsync("pve2", "virsh list --all --name"));
+        await Console.ShellAsync("pve2", "virsh define /var/backups/actorha/mail.xml; virsh undefine mail");
+        await TypeAsync("pve2", "apt-get purge -y actorha", _ => null);
+        Assert.Equal("", await Console.ShellAsync("pve2", "grep -rls actorha /etc/libvirt/hooks || true"));
+        await Console.ShellAsync("pve2", "test -s /var/backups/actorha/*/history.db");
     }
 
     private async Task RebuildAsync()
     {
+        await Console.ShellAsync("pve1", "echo a-long-enough-password | actorha dashboard user set ann --operator");
         await StepAsync("pve1", "actorha backup /root/actorha-backup.tar.gz");
         await Console.ShellAsync("pve1", $"cp /root/actorha-backup.tar.gz {Shared}");
         await LabBuilder.DownAsync(Description.Name, _ => { });
@@ -94,29 +101,9 @@ public sealed class ProcedureTests(ITestOutputHelper output) : TutorialSiteTests
         await TypeAsync("pve2", "actorha join TOKEN1", _ => null);
         await TypeAsync("witness", "actorha join TOKEN2", _ => null);
         await StepAsync("pve1", "actorha protect");
+        Assert.Matches("ann +operator", await TypeAsync("pve2", "actorha dashboard user list", _ => null));
         await AwaitMailAsync();
     }
-
-    private static string Documented(string command)
-    {
-        Assert.Contains(command, Manual);
-        return command.Replace(" VM ", " mail ");
-    }
-
-    private Task<string> StepAsync(string member, string command, string? answer = null) =>
-        TypeAsync(member, Documented(command), _ => answer);
-
-    private async Task PullCordAsync(string host)
-    {
-        new LabNetwork(Description).SetBmc(host, isReachable: false);
-        await Lab.PowerOffAsync(host);
-    }
-
-    private Task AwaitStatusAsync(string member, string advice) => Site.AwaitAsync($"the advice {advice}", async () =>
-        (await StepAsync(member, "actorha status")).ReplaceLineEndings(" ").Contains(advice, StringComparison.Ordinal), Generous);
-
-    private Task AwaitHealthAsync() =>
-        Site.AwaitAsync("health", async () => (await Site.StatusAsync("pve1"))?.IsHealthy() == true, Generous);
 
     /// <summary>Waits until mail runs on that host, or on any, and checks that the site has one process of it.</summary>
     private async Task AwaitMailAsync(string? host = null)

@@ -11,7 +11,7 @@ namespace ActorHa.Site.Tests;
 
 /// <summary>The stand-in is where Proxmox VE has its programs and files, so the package runs with its default settings.</summary>
 [Trait("Length", "Long")]
-public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : TutorialSiteTests(output, "tutorial-proxmox.md")
+public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : RecoveryProcedure(output, "tutorial-proxmox.md")
 {
     protected override string StorageMount => "/mnt/pve/nas";
 
@@ -33,9 +33,18 @@ public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : TutorialSit
 
         await FollowAsync();
         await OpenDashboardAsync();
+        await RecoverAndMakeWholeAsync("qm start 101");
 
         var refusedCalls = Node("pve1").Refused;
         Assert.Empty(File.Exists(refusedCalls) ? await File.ReadAllLinesAsync(refusedCalls) : []);
+    }
+
+    /// <summary>The QDevice lives and dies with the witness.</summary>
+    protected override async Task SwitchWitnessAsync(bool isOn)
+    {
+        await base.SwitchWitnessAsync(isOn);
+        if (isOn) File.Delete(Node("pve1").QDeviceDead);
+        else await File.WriteAllTextAsync(Node("pve1").QDeviceDead, "");
     }
 
     /// <summary>The picture of this page is docs/dashboard.png.</summary>

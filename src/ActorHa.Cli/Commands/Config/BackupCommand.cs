@@ -24,7 +24,12 @@ internal static class BackupCommand
         var config = await call.Agent.GetAsync<ConfigDto>(ApiContract.ConfigEffective, call.Cancel);
         if (config.Number == 0) throw new BadRequestException("no configuration has been applied yet: there is nothing to save");
         List<(string Name, string Text)> parts =
-            [("cluster.conf", ConfigVersionHeader.Without(config.Text)), .. await GuestsAsync(call), .. OfThisMember(call)];
+        [
+            ("cluster.conf", ConfigVersionHeader.Without(config.Text)),
+            .. await ListAsync<SavedGuestDto>(call, ApiContract.ConfigGuests, BackupGuestsFile.Name, "say which guests run"),
+            .. await ListAsync<DashboardUserCommand>(call, ApiContract.ConfigUsers, BackupFile.Users, "hold the dashboard's users"),
+            .. OfThisMember(call),
+        ];
         try
         {
             await PrivateArchive.WriteAsync(file, parts, call.Cancel);
@@ -55,16 +60,15 @@ internal static class BackupCommand
         ];
     }
 
-    private static async Task<(string Name, string Text)[]> GuestsAsync(CommandContext call)
+    private static async Task<(string Name, string Text)[]> ListAsync<T>(CommandContext call, string path, string name, string purpose)
     {
         try
         {
-            var guests = await call.Agent.GetAsync<List<SavedGuestDto>>(ApiContract.ConfigGuests, call.Cancel);
-            return [(BackupGuestsFile.Name, BackupGuestsFile.Print(guests))];
+            return [(name, BackupFile.Print(await call.Agent.GetAsync<List<T>>(path, call.Cancel)))];
         }
         catch (BadRequestException)
         {
-            await call.Terminal.Error.WriteLineAsync("actorha: the agent is older than 0.5.0, so the backup does not say which guests run");
+            await call.Terminal.Error.WriteLineAsync($"actorha: the agent has an older version, so the backup does not {purpose}");
             return [];
         }
     }
