@@ -98,10 +98,17 @@ internal sealed class OutageSummaryMapper(
         return new(host.Name, headline, string.Join(' ', sentences.Append(next)), command, AreGuestsDown: missing.Count > 0);
     }
 
+    private (string Sentence, string? Command) AfterRecovery()
+    {
+        var wait = PowerOffLifetime.Left(s, v, v.Self);
+        if (wait > TimeSpan.Zero) return ($"The cluster was recovered without it. Guests start in {Spans.Of(wait)}. Please wait.", null);
+        var next = LostMembers.InOrderOfReplacement(s).First();
+        return ($"The cluster was recovered without it. Replace {next} next:", $"actorha member replace {next}");
+    }
+
     private (string Sentence, string? Command) NextStep(MemberName host)
     {
-        if (LostMembers.Of(s).Contains(host))
-            return ("The cluster was recovered without it. To replace it, run:", $"actorha member replace {host}");
+        if (LostMembers.Of(s).Contains(host)) return AfterRecovery();
         if (DownGuests.IsBooting(s, v, host)) return ($"{host} rejoins when it has booted.", null);
         return ($"When {host} is ready to run again, switch it on:", $"actorha power on {host}");
     }

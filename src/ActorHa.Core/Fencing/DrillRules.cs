@@ -181,6 +181,6 @@ internal static class DrillRules
     }
 
     /// <summary>The entry that ends a drill.</summary>
-    public static Decision End(MemberName host, DrillGrade grade, string detail, TimeSpan? settle) =>
-        Decision.Record("drill-ended", $"drill of {host}: {grade.ToString().ToLowerInvariant()}: {detail}", new DrillEnded(host, grade, detail, settle));
+    public static Decision End(MemberName host, DrillGrade grade, string detail, TimeSpan? settle) => Decision.Record(
+        "drill-ended", $"drill of {host}: {grade.ToString().ToLowerInvariant()}: {detail}", new DrillEnded(host, grade, detail, settle));
 }

@@ -24,7 +24,7 @@ internal static class FenceRules
         if (!v.Well)
             return no.Alarm(
                 AlarmKind.Degraded, v.Self.Value, $"{v.Self} is unhealthy, so it does not contest the fence request against it");
-        if (r.EverSwitched && !MemberRules.Quiet(s, v, v.Self))
+        if (r.EverSwitched && !PowerOffLifetime.IsOver(s, v, v.Self))
         {
             // Recorded so that a member that does not hear this host sends no further power-off.
             return r.Phase(me) == FencePhase.Disputed

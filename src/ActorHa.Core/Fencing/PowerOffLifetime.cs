@@ -29,6 +29,14 @@ public static class PowerOffLifetime
     }
 
     /// <summary>
+    /// Whether no power-off command for the host can still take effect: each was answered, or has expired. A device answers before the
+    /// power is gone, so an answered command needs a short wait too.
+    /// </summary>
+    internal static bool IsOver(ClusterState s, View v, MemberName host) =>
+        (s.Host(host).OpenSwitches.IsEmpty || Left(s, v, host) < TimeSpan.Zero)
+        && (s.Host(host).SwitchEnded == 0 || v.SinceLearned(s.Host(host).SwitchEnded) > PendingPowerOff.AfterAnswer(s.Config.Timers));
+
+    /// <summary>
     /// An agent counts from when it has read an entry. So a member that has waited records that, and a host that returns later, or whose
     /// agent restarts, need not wait again. A running host acts first, and then nothing is left to record.
     /// </summary>
@@ -37,7 +45,7 @@ public static class PowerOffLifetime
         foreach (var (host, h) in s.EachHost())
         {
             if (h.OpenSwitches.IsEmpty || h.Request?.Executor is not null) continue;
-            if (Left(s, v, host) > -s.Config.Timers.TakeoverAfter || !MemberRules.Quiet(s, v, host)) continue;
+            if (Left(s, v, host) > -s.Config.Timers.TakeoverAfter || !IsOver(s, v, host)) continue;
             var expired = new PowerOffsExpired(host);
             if (s.AllRead(expired))
                 return Decision.Record("expired", $"no earlier power-off command for {host} can take effect any more", expired);

@@ -99,20 +99,12 @@ internal static class MemberRules
                 host.Value,
                 $"{host} was fenced {fences} times: it gets no VMs until released (actorha host release {host})",
                 AlarmKind.Quarantine);
-        if (Quiet(s, v, host)) return null;
+        if (PowerOffLifetime.IsOver(s, v, host)) return null;
         return new(
             host.Value,
             $"{host} has rejoined but gets no VMs yet: an earlier power-off command could still take effect",
             AlarmKind.SetMayStrike);
     }
-
-    /// <summary>
-    /// Whether no power-off command for the host can still take effect: each was answered, or has expired. A device answers before the
-    /// power is gone, so an answered command needs a short wait too.
-    /// </summary>
-    public static bool Quiet(ClusterState s, View v, MemberName host) =>
-        (s.Host(host).OpenSwitches.IsEmpty || PowerOffLifetime.Left(s, v, host) < TimeSpan.Zero)
-        && (s.Host(host).SwitchEnded == 0 || v.SinceLearned(s.Host(host).SwitchEnded) > PendingPowerOff.AfterAnswer(s.Config.Timers));
 
     /// <summary>
     /// Whether a member has heard us recently. With <paramref name="wellItself"/>, it must also be healthy and heard directly.

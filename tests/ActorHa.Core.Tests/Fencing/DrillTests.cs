@@ -80,8 +80,8 @@ public sealed class DrillTests
     public void A_host_that_a_drill_has_cut_by_mistake_waits_for_its_unanswered_commands()
     {
         var c = Began(out _).And(new DrillCutWrongly(B, "swapped", [A]));
-        Assert.False(MemberRules.Quiet(c.Later(170).State, c.View, A));
-        Assert.True(MemberRules.Quiet(c.Later(20).State, c.View, A));
+        Assert.False(PowerOffLifetime.IsOver(c.Later(170).State, c.View, A));
+        Assert.True(PowerOffLifetime.IsOver(c.Later(20).State, c.View, A));
     }
 
     [Fact]

@@ -50,15 +50,15 @@ public sealed class MemberRuleTests
     public void A_command_can_take_effect_for_its_whole_lifetime_and_an_answered_one_for_five_seconds()
     {
         var c = TheSite().And(Asks(A, B), Switches(A, B));
-        Assert.False(MemberRules.Quiet(c.State, c.Later(180).View, A));
-        Assert.True(MemberRules.Quiet(c.State, c.Later(0.1).View, A));
+        Assert.False(PowerOffLifetime.IsOver(c.State, c.Later(180).View, A));
+        Assert.True(PowerOffLifetime.IsOver(c.State, c.Later(0.1).View, A));
         var answered = TheSite().And(Asks(A, B), Switches(A, B));
         answered.And(new FenceEnded(E(5), A, answered.Index, true, ""));
-        Assert.False(MemberRules.Quiet(answered.State, answered.Later(5).View, A));
-        Assert.True(MemberRules.Quiet(answered.State, answered.Later(0.1).View, A));
+        Assert.False(PowerOffLifetime.IsOver(answered.State, answered.Later(5).View, A));
+        Assert.True(PowerOffLifetime.IsOver(answered.State, answered.Later(0.1).View, A));
         // Two power-off entries count separately.
         var two = TheSite().And(Asks(A, B), Switches(A, B)).Later(181).And(Switches(A, W));
-        Assert.False(MemberRules.Quiet(two.State, two.Later(100).View, A));
+        Assert.False(PowerOffLifetime.IsOver(two.State, two.Later(100).View, A));
     }
 
     [Fact]
