@@ -1,4 +1,5 @@
 using System.Security;
+using System.Xml.Linq;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
@@ -15,7 +16,7 @@ internal sealed class QemuTestGuest(bool usesLibvirt) : ITestGuest
 
     public string Create(string storage)
     {
-        if (IsDirectory(storage)) SelfTestDisk.CreateImage(DiskPath(storage));
+        if (ImagePath(storage) is { } image) CreateImage(image);
         else CreateVolume(storage);
         var (disk, hasKvm) = (DiskPath(storage), File.Exists("/dev/kvm"));
         return usesLibvirt
@@ -28,23 +29,18 @@ internal sealed class QemuTestGuest(bool usesLibvirt) : ITestGuest
     public string DiskPath(string storage)
     {
         if (!IsDirectory(storage)) return FindVolume(storage) ?? throw new IOException($"the pool {storage} has no volume {Volume}");
-        var path = Path.GetFullPath(Volume, storage);
-        if (SystemFolders.Contains(path.Split('/')[1])) throw new IOException($"{storage} is not a directory for the disks of guests");
-        return path;
+        if (IsSystemFolder(storage)) throw new IOException($"{storage} is not a directory for the disks of guests");
+        return Path.GetFullPath(Volume, storage);
     }
 
     public void Delete(string storage)
     {
         var isDefined = usesLibvirt && LocalProgramRunner.TryText("virsh", "domname", ITestGuest.Uuid) is not null;
         if (isDefined) LocalProgramRunner.Text("virsh", "undefine", ITestGuest.Uuid);
-        if (IsDirectory(storage))
-        {
-            if (File.Exists(Path.Combine(storage, Volume))) File.Delete(DiskPath(storage));
-        }
-        else if (FindVolume(storage) is not null)
-        {
-            LocalProgramRunner.Text("virsh", "vol-delete", $"--pool={storage}", Volume);
-        }
+        if (IsSystemFolder(storage)) return;
+        if (ImagePath(storage) is { } image) LibvirtQemuUser.RunAsRootOrUser("rm", "--force", image);
+        var hasVolume = !IsDirectory(storage) && FindVolume(storage) is not null;
+        if (hasVolume) LocalProgramRunner.Text("virsh", "vol-delete", $"--pool={storage}", Volume);
     }
 
     public IEnumerable<string> Describe(string storage)
@@ -57,6 +53,39 @@ internal sealed class QemuTestGuest(bool usesLibvirt) : ITestGuest
     }
 
     private static bool IsDirectory(string storage) => storage.StartsWith('/');
+
+    private static bool IsSystemFolder(string storage) =>
+        IsDirectory(storage) && SystemFolders.Contains(Path.GetFullPath(Volume, storage).Split('/')[1]);
+
+    /// <summary>The disk's file in a directory or in a pool of files; null for any other pool.</summary>
+    private string? ImagePath(string storage)
+    {
+        if (IsDirectory(storage)) return DiskPath(storage);
+        if (LocalProgramRunner.TryText("virsh", "pool-dumpxml", $"--pool={storage}") is not { } definition) return null;
+        var pool = XElement.Parse(definition);
+        var holdsFiles = pool.Attribute("type")?.Value is "dir" or "fs" or "netfs";
+        return holdsFiles && pool.Element("target")?.Element("path") is { } folder ? Path.Combine(folder.Value, Volume) : null;
+    }
+
+    private void CreateImage(string path)
+    {
+        if (!usesLibvirt || LibvirtQemuUser.Find() is not { } user)
+        {
+            SelfTestDisk.CreateImage(path);
+            return;
+        }
+
+        var original = Path.Combine(Path.GetTempPath(), $"{SelfTestRequest.Guest}-{Guid.NewGuid():N}");
+        try
+        {
+            SelfTestDisk.CreateImage(original);
+            user.Copy(original, path);
+        }
+        finally
+        {
+            File.Delete(original);
+        }
+    }
 
     private static string? FindVolume(string pool)
     {

@@ -114,5 +114,6 @@ public static class SelfTestDisk
     private static uint Number(byte[] sector, int offset) => BinaryPrimitives.ReadUInt32LittleEndian(sector.AsSpan(offset));
 
     private static byte[] ReadBlocks(string path, int size, int first, int count) =>
-        LocalProgramRunner.Bytes("dd", $"if={path}", "iflag=direct", $"bs={size}", $"skip={first}", $"count={count}", "status=none");
+        LibvirtQemuUser.RunAsRootOrUser(
+            "dd", $"if={path}", "iflag=direct", $"bs={size}", $"skip={first}", $"count={count}", "status=none");
 }
