@@ -2,42 +2,67 @@ using System.Diagnostics;
 using ActorHa.Agent.Fencing;
 using ActorHa.Core;
 using ActorHa.Drivers.Fencing.Watchdog;
-using Microsoft.Extensions.Hosting.Systemd;
+using ActorHa.Ports;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorHa.FaultyAgent;
 
 /// <summary>
-/// The agent's watchdog thread and driver on <c>/dev/watchdog0</c>, without the rest of the agent, for ops/test-watchdog. It runs in the
-/// agent's unit. A file takes the place of the journal: "feed" stands for committed writes, "release" for a host without guests, and
-/// anything else for a lost quorum.
+/// The agent's watchdog thread and driver on <c>/dev/watchdog0</c>, without the rest of the agent, for ops/test-watchdog. It feeds for
+/// longer than the timer's promise, prints "steady", and goes on until a line on its input says that the quorum is lost.
 /// </summary>
 internal static class WatchdogFeeder
 {
-    private const string OrderFile = "/run/feeder-order", ReportFile = "/run/feeder-report";
-
     public static async Task<int> RunAsync(TimeSpan timeout)
     {
-        var store = DescriptorStore.OfThisProcess();
-        var began = Stopwatch.GetTimestamp();
+        var (began, live) = (Stopwatch.GetTimestamp(), new TaskCompletionSource<WatchdogReport>());
         var config = new WatchdogConfig("/dev/watchdog0", timeout, ForceSoftdog: true, NeedsNowayout: true);
-        var feedFor = config.FeedTime(new Timers());
-        using var thread = new WatchdogThread(c => new LinuxWatchdog(c.Device) { Store = store }, Report, Now, NullLogger.Instance);
-        Report(WatchdogReport.Closed);
-        var systemd = new SystemdNotifier();
-        systemd.Notify(ServiceState.Ready);
-        while (true)
+        using var thread = new WatchdogThread(c => new Announced(new LinuxWatchdog(c.Device)), Report, Now, NullLogger.Instance);
+        thread.Hold(new(WatchdogMode.Hold, config, timeout, default, "to be armed"));
+        var promise = (await live.Task.WaitAsync(TimeSpan.FromMinutes(1))).Timeout;
+        Console.WriteLine($"promise {promise.TotalMilliseconds:0}");
+
+        var lost = Task.Run(Console.ReadLine);
+        _ = Task.Delay(promise + TimeSpan.FromSeconds(1)).ContinueWith(_ => Console.WriteLine("steady"), TaskScheduler.Default);
+        while (!lost.IsCompleted)
         {
-            var order = File.ReadAllText(OrderFile).Trim();
-            if (order == "feed") thread.Hold(new(WatchdogMode.Feed, config, timeout, Now() + feedFor, "a committed write"));
-            if (order == "release") thread.Hold(new(WatchdogMode.Release, config, timeout, default, "no VM is here"));
-            systemd.Notify(new ServiceState("WATCHDOG=1"));
-            await Task.Delay(TimeSpan.FromMilliseconds(500));
+            thread.Hold(new(WatchdogMode.Feed, config, promise, Now() + config.FeedTime(new Timers()), "a committed write"));
+            await Task.Delay(TimeSpan.FromSeconds(1));
         }
 
+        await Task.Delay(Timeout.Infinite);
+        return 1;
+
         Instant Now() => default(Instant) + Stopwatch.GetElapsedTime(began);
+
+        void Report(WatchdogReport report)
+        {
+            Console.WriteLine($"{report.Condition}: {report.Detail}");
+            if (report.Condition == WatchdogCondition.Live) live.TrySetResult(report);
+        }
     }
 
-    private static void Report(WatchdogReport report) => File.WriteAllText(
-        ReportFile, $"{report.Condition} timeout={report.Timeout.TotalSeconds:0} stays-open={report.StaysOpen} {report.Detail}\n");
+    /// <summary>Prints "fed" after each feeding.</summary>
+    private sealed class Announced(IWatchdogDevice device) : IWatchdogDevice
+    {
+        public WatchdogFacts Look() => device.Look();
+
+        public WatchdogFacts Open() => device.Open();
+
+        public TimeSpan ReadTimeout() => device.ReadTimeout();
+
+        public void SetTimeout(TimeSpan timeout) => device.SetTimeout(timeout);
+
+        public bool ClearPretimeout() => device.ClearPretimeout();
+
+        public void Feed()
+        {
+            device.Feed();
+            Console.WriteLine("fed");
+        }
+
+        public bool Release() => device.Release();
+
+        public void Dispose() => device.Dispose();
+    }
 }

@@ -4,7 +4,7 @@ using ActorHa.Setup.Watchdogs;
 namespace ActorHa.Cli.Tests.Setup;
 
 /// <summary>
-/// Proxmox's files are those that zz-proxmox-boot of proxmox-kernel-helper reads. ops/test-watchdog has the real GRUB and initramfs.
+/// Proxmox's files are those that zz-proxmox-boot of proxmox-kernel-helper reads. ops/stock-lab has the real GRUB and initramfs.
 /// </summary>
 public sealed class WatchdogBootFilesTests : IDisposable
 {

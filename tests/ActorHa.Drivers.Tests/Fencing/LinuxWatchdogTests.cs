@@ -271,7 +271,7 @@ public sealed class LinuxWatchdogTests : IDisposable
         Assert.Equal(new string('x', 32), WatchdogCalls.Parse(info).Identity);
     }
 
-    /// <summary>Answers as systemd 257 does in ops/test-watchdog.</summary>
+    /// <summary>Answers as systemd 257 does in ops/stock-lab.</summary>
     private sealed class PlayedSystemd : ISystemdCalls
     {
         public List<string> Messages { get; } = [];
