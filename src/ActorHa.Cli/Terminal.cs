@@ -112,11 +112,20 @@ public sealed record Terminal
             Error.WriteLine("actorha: there is no terminal to ask for confirmation; use --yes");
             return false;
         }
-        Out.Write($"{question} [y/N] ");
-        Out.Flush();
-        if (In.ReadLine()?.Trim().ToLowerInvariant() is "y" or "yes") return true;
+        if (Agrees(question)) return true;
         Error.WriteLine("actorha: not confirmed, nothing was done");
         return false;
+    }
+
+    /// <summary>Whether a person reads the output and can answer.</summary>
+    public bool IsInteractive => InputIsTerminal && OutputIsTerminal;
+
+    /// <summary>Asks the person at the terminal. Anything but yes is no.</summary>
+    public bool Agrees(string question)
+    {
+        Out.Write($"{question} [y/N] ");
+        Out.Flush();
+        return In.ReadLine()?.Trim().ToLowerInvariant() is "y" or "yes";
     }
 
     /// <summary>Replaces control characters and direction overrides in a line of untrusted text.</summary>

@@ -113,7 +113,7 @@ public static class CommandDecider
         Protect c => ModeCommands.Decide(s, v, c),
         Unprotect c => ModeCommands.Decide(s, v, c),
         WantVm c => Want(s, c),
-        MoveVm c => MoveCommand.Decide(s, c),
+        MoveVm c => MoveCommand.Answer(s, c),
         RecordUndoneChange c => DescribeRules.Decide(s, c),
         PauseChecks c => CheckPauseRules.Decide(s, c),
         CancelMove c => GroupMoves.Cancel(s, c),

@@ -18,6 +18,9 @@ public sealed record Decision(string Rule, string Because, ImmutableArray<Event>
     /// <summary>For a refused command: the reason usually passes within seconds.</summary>
     public bool IsTemporary { get; private init; }
 
+    /// <summary>The command is refused only because it allows no restart of a guest.</summary>
+    public bool NeedsRestart { get; internal init; }
+
     /// <summary>A command is refused.</summary>
     public static Decision Refused(string because, bool isTemporary = false) =>
         new("refused", PlainText.Short(because, InputSanitizer.MaxSentence), [], []) { IsTemporary = isTemporary };

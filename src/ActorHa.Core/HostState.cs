@@ -59,6 +59,10 @@ public sealed record HostState
     /// <summary>The operator who put it in standby; null = it is not. VMs run there only if no other host can take them.</summary>
     public string? Standby { get; init; }
 
+    /// <summary>Its newest standby restarts no guest: one that cannot move live stays.</summary>
+    [Since("0.6.0")]
+    public bool IsStandbyLive { get; init; }
+
     /// <summary>It has lost the link that its guests are on; null = it has not.</summary>
     [Since("0.4.0")]
     public Isolation? Isolation { get; init; }

@@ -73,7 +73,8 @@ public sealed class ApiServer : IAsyncDisposable
         _app.MapGet($"{ApiContract.FenceConfirm}/{{host}}", (string host) => ConfirmationStatusMapper.Of(host, readModel) is { } dto
             ? Json(dto)
             : Problem(StatusCodes.Status404NotFound, $"there is no host {host}"));
-        MapGet(ApiContract.StandbyPlan, query => Task.FromResult(CommandPreview.OfStandby(readModel, new($"{query["host"]}"))));
+        MapGet(ApiContract.StandbyPlan, query =>
+            Task.FromResult(CommandPreview.OfStandby(readModel, new($"{query["host"]}"), isLater: query["later"] == "true")));
         var parser = new CommandParser(cluster);
         foreach (var (path, type) in parser.Routes)
         {

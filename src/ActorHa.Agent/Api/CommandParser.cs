@@ -46,7 +46,7 @@ public sealed class CommandParser
         Add<FenceDrillCommand>(ApiContract.FenceDrill, c => new DrillHost(new(c.Host), c.Operator) { Force = c.Force });
         Add<FenceDrillCommand>(ApiContract.WatchdogDrill, c => new DrillWatchdog(new(c.Host), c.Operator) { Force = c.Force });
         Add<HostReleaseCommand>(ApiContract.HostRelease, c => new ReleaseHost(new(c.Host), c.Operator));
-        Add<StandbyCommand>(ApiContract.Standby, c => new SetStandby(new(c.Host), c.On, c.Operator) { Force = c.Force });
+        Add<StandbyCommand>(ApiContract.Standby, c => new SetStandby(new(c.Host), c.On, c.Operator) { Force = c.Force, IsLive = c.Live });
         Add<ModeCommand>(ApiContract.Unprotect, c => new Unprotect(c.Operator));
         Add<RotateSecretsCommand>(ApiContract.RotateSecrets, c => new RotateSecrets(c.Revoked is { } name ? new(name) : null, c.Operator));
         Add<ShareSecretCommand>(ApiContract.ShareSecret, c => new ShareSecret(c.Name, c.Operator));

@@ -27,13 +27,17 @@ internal static class CommandPreview
         return new(decision.Acts, decision.Because + CommandConsequences.Of(state, view, decision));
     }
 
-    /// <summary>The moves that a standby would cause; null if there is no such host.</summary>
-    public static StandbyPlanDto? OfStandby(ClusterReadModel readModel, MemberName host)
+    /// <summary>The moves that a standby would cause, now or when nothing delays them; null if there is no such host.</summary>
+    public static StandbyPlanDto? OfStandby(ClusterReadModel readModel, MemberName host, bool isLater)
     {
         if (readModel.Now is not { State: var state, View: var view } || !state.Config.Hosts.ContainsKey(host)) return null;
-        return new([.. StandbyPlan.Of(state, view, host).Select(Map)]);
+        return new([.. StandbyPlan.Of(isLater ? StandbyPlan.WithoutDelays(state) : state, view, host).Select(Map)]);
 
-        static PlannedMoveDto Map(PlannedMove move) =>
-            new(move.Vm.Value, move.Target?.Value, Restarts: move is { Target: not null, Obstacle: not null }, move.Obstacle ?? "");
+        PlannedMoveDto Map(PlannedMove move) =>
+            new(move.Vm.Value, move.Target?.Value, Restarts: move is { Target: not null, Obstacle: not null }, move.Obstacle ?? "")
+            {
+                Intended = move.Target is null && StandbyPlan.StaysAsConfigured(state, move.Vm, host),
+                NeedsRestart = move.NeedsRestart,
+            };
     }
 }

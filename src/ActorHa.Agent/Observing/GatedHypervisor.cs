@@ -10,7 +10,7 @@ namespace ActorHa.Agent.Observing;
 /// </summary>
 internal sealed class GatedHypervisor
     : IHypervisor, IKnowsVms, IKnowsHosts, IDescribesVms, IFollowsDisks, IFollowsOperations, IMigratesVms, IObservesVms,
-        IChecksGuests, IUsesStorage, IReplicatesDisks, IHasQuorumDevice
+        IChecksGuests, IUsesStorage, IReplicatesDisks, IHasQuorumDevice, IKnowsHostWork
 {
     private static readonly Task<IReadOnlyList<VmDescription>> Nothing = Task.FromResult<IReadOnlyList<VmDescription>>([]);
     private static readonly Task<ProbeAnswer> CannotCheck = Task.FromResult(new ProbeAnswer(ProbeOutcome.Unknown, "the driver cannot"));
@@ -132,6 +132,10 @@ internal sealed class GatedHypervisor
 
     public Task RestoreVoteAsync(bool isOtherHostRunning, CancellationToken cancel) =>
         _gate.IsOpen && _inner is IHasQuorumDevice device ? device.RestoreVoteAsync(isOtherHostRunning, cancel) : Task.CompletedTask;
+
+    public string? RunningBackup() => (_inner as IKnowsHostWork)?.RunningBackup();
+
+    public string? WhyStorageNeedsHost() => (_inner as IKnowsHostWork)?.WhyStorageNeedsHost();
 
     public LiveDisks? DisksOf(VmName vm) => (_inner as IFollowsDisks)?.DisksOf(vm);
 

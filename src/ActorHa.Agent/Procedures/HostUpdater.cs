@@ -2,6 +2,7 @@ using System.Text;
 using ActorHa.Agent.Api;
 using ActorHa.Core;
 using ActorHa.Hooks;
+using ActorHa.Ports;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Procedures;
@@ -12,6 +13,9 @@ namespace ActorHa.Agent.Procedures;
 /// </summary>
 public sealed class HostUpdater(MemberName self, IReadOnlyList<string> command, IJournalKeys keys, LocalMachine machine)
 {
+    /// <summary>Knows of backup jobs, and of storage that this host serves.</summary>
+    public IKnowsHostWork? Work { get; init; }
+
     /// <summary>Signs a request that was given at this member's socket.</summary>
     public UpdateRequest Sign(ClusterState s, UpdateRequest request)
     {
@@ -25,14 +29,24 @@ public sealed class HostUpdater(MemberName self, IReadOnlyList<string> command, 
     public UpdateStateDto Answer(ClusterState s, UpdateRequest request)
     {
         if (WhyNot(s, request) is { } refusal) throw new BadCommandException(refusal);
-        var state = Show();
+        var unit = UnitState();
+        var state = new UpdateStateDto(command, IsRunning: unit is null or "activating", HasSucceeded: unit == "active")
+        {
+            Backup = RunningBackup(s),
+            StorageNeed = Work?.WhyStorageNeedsHost(),
+        };
         switch (request.Action)
         {
+            // Without a new run, an earlier one's success would count.
+            case UpdateAction.Run when unit is null:
+                throw new BadCommandException("systemd does not answer");
             case UpdateAction.Run when command.Count > 0 && !state.IsRunning:
                 StartCommand();
                 return state with { IsRunning = true, HasSucceeded = false };
             case UpdateAction.Reboot when command.Count > 0 && !state.HasSucceeded:
                 throw new BadCommandException("its update command has not succeeded");
+            case UpdateAction.Reboot when (state.Backup ?? state.StorageNeed) is { } work:
+                throw new BadCommandException(work);
             case UpdateAction.Reboot:
                 Run("systemctl", "reboot", "--no-block");
                 return state;
@@ -52,15 +66,33 @@ public sealed class HostUpdater(MemberName self, IReadOnlyList<string> command, 
         if (request.Incarnation != s.Host(self).Joined.Number) return "it has booted again meanwhile";
         if (request.Action == UpdateAction.Show) return null;
         if (s.Host(self).Standby is null) return "it is not in standby";
-        var left = s.Config.Vms.Keys.Where(vm => s.Owns(self, vm) && s.MayMove(vm)).ToList();
+        var left = s.Config.Vms.Keys.Where(vm => s.Owns(self, vm) && !StandbyPlan.StaysAsConfigured(s, vm, self)).ToList();
         return left.Count > 0 ? $"it still has {string.Join(", ", left)}" : null;
     }
 
-    private UpdateStateDto Show()
+    /// <summary>
+    /// A oneshot unit is "activating" while its command runs, and active after a success. Null = systemd does not say, as when an upgrade
+    /// makes it execute itself again.
+    /// </summary>
+    private string? UnitState()
     {
-        // A oneshot unit is "activating" while its command runs, and active after a success.
-        var notActive = machine.Run("systemctl", ["is-active", UpdateStateDto.Unit]);
-        return new(command, IsRunning: notActive == "activating", HasSucceeded: notActive is null);
+        // Warnings come before the state.
+        var state = machine.Run("systemctl", ["is-active", UpdateStateDto.Unit])?.Split('\n')[^1].Trim() ?? "active";
+        return state is "active" or "activating" or "failed" or "inactive" ? state : null;
+    }
+
+    private string? RunningBackup(ClusterState s)
+    {
+        foreach (var vm in s.Config.Vms.Keys)
+            if (s.OperationOf(vm) is { Task.Kind: OperationKind.Backup } backup && backup.Host == self) return $"{vm} is being backed up";
+        try
+        {
+            return Work?.RunningBackup();
+        }
+        catch (IOException e)
+        {
+            return $"a backup may be running ({e.Message})";
+        }
     }
 
     private void StartCommand()

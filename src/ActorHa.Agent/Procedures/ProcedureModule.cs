@@ -2,6 +2,7 @@ using ActorHa.Agent.Api;
 using ActorHa.Agent.Modules;
 using ActorHa.Core;
 using ActorHa.Hooks;
+using ActorHa.Ports;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Procedures;
@@ -14,7 +15,10 @@ internal static class ProcedureModule
     public static void Register(AgentContext agent, ApiServer server)
     {
         var self = agent.Who.Name;
-        var updater = new HostUpdater(self, agent.Settings.UpdateCommand, agent.Keys, LocalMachine.This);
+        var updater = new HostUpdater(self, agent.Settings.UpdateCommand, agent.Keys, LocalMachine.This)
+        {
+            Work = agent.Parts.Hypervisor as IKnowsHostWork,
+        };
         var updates = new HostRequestForwarder<UpdateRequest, UpdateStateDto>(
             "update", self, UpdateTimeout, request => BlockingWork.RunAsync(() => updater.Answer(State(), request)));
         server.MapPost<UpdateRequest, UpdateStateDto>(

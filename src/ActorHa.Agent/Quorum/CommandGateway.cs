@@ -53,5 +53,8 @@ public sealed class CommandGateway(TimeSpan? timeout = null)
 
     /// <summary>Converts an answer into the API's form.</summary>
     public static CommandResult ResultOf(AnswerCommand answer) =>
-        new(answer.Accepted, answer.Because, answer is { Accepted: true, Index: > 0 } ? answer.Index : null);
+        new(answer.Accepted, answer.Because, answer is { Accepted: true, Index: > 0 } ? answer.Index : null)
+        {
+            NeedsRestart = answer.NeedsRestart,
+        };
 }

@@ -16,6 +16,9 @@ internal sealed class MoveWatcher(CommandContext call, VmCommand order, bool toT
     /// <summary>The VMs whose moves began with this order: the VM, and those that must run with it.</summary>
     private HashSet<string>? _group;
 
+    /// <summary>The live move was refused for that reason, or has failed and left its guest running.</summary>
+    private bool _mayNeedRestart;
+
     private long _told;
     private bool _hasProgressLine;
 
@@ -26,7 +29,18 @@ internal sealed class MoveWatcher(CommandContext call, VmCommand order, bool toT
         var isOlder = IsOlderAgent(site, before.Member);
         if (order.Live == true && isOlder)
             return await call.RefuseAsync(new(false, $"{order.Vm} cannot be moved live: the agent of this member is older than 0.3.0"));
-        var result = await call.Agent.PostAsync(ApiContract.Vm, order, call.Cancel);
+        var asksFirst = order.Live is null && call.Terminal.IsInteractive && !isOlder && Of(before, order.Vm)?.State == VmState.Active;
+        if (!asksFirst) return await MoveAsync(order, before, isOlder);
+
+        var code = await MoveAsync(order with { Live = true }, before, isOlder);
+        if (!_mayNeedRestart || !call.Terminal.Agrees("Try again, and restart what cannot move live?")) return code;
+        return await MoveAsync(order, await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel), isOlder);
+    }
+
+    private async Task<int> MoveAsync(VmCommand move, StatusDto before, bool isOlder)
+    {
+        var result = await call.Agent.PostAsync(ApiContract.Vm, move, call.Cancel);
+        (_mayNeedRestart, _group) = (result.NeedsRestart, null);
         var code = await call.TellAsync(result);
         if (code != ExitCodes.Ok || isOlder || result.Index is not { } index) return code;
         _told = index;
@@ -98,6 +112,7 @@ internal sealed class MoveWatcher(CommandContext call, VmCommand order, bool toT
 
     private async Task<int> FailAsync(string name, VmDto? vm)
     {
+        _mayNeedRestart = vm?.State == VmState.Active;
         var now = vm is null ? "it is no longer configured" : $"it is {vm.State.ToString().ToLowerInvariant()}";
         var where = vm?.Host is { } same ? $" on {same}" : "";
         var why = vm?.Reason is { Length: > 0 } reason ? $" ({reason})" : "";

@@ -20,7 +20,7 @@ internal static class StandbyCommands
         act(on, (call, parsed) =>
         {
             var order = new StandbyCommand(parsed.GetRequiredValue(host), true, call.Terminal.Operator) { Force = parsed.GetValue(force) };
-            return BeginAsync(call, order, parsed.GetValue(wait));
+            return BeginAsync(call, order with { Live = call.Terminal.IsInteractive }, parsed.GetValue(wait));
         });
         act(off, (call, parsed) =>
             call.SendAsync(ApiContract.Standby, new StandbyCommand(parsed.GetRequiredValue(host), false, call.Terminal.Operator)));
@@ -31,11 +31,17 @@ internal static class StandbyCommands
     {
         var result = await call.Agent.PostAsync(ApiContract.Standby, order, call.Cancel);
         var code = await call.TellAsync(result);
+        if (result.NeedsRestart && call.Terminal.Agrees("Go on, and restart the guests that cannot move live?"))
+            return await BeginAsync(call, order with { Live = false }, wait);
         var watches = wait || call.Terminal.OutputIsTerminal;
         if (code != ExitCodes.Ok || !watches) return code;
         try
         {
-            var isEmpty = await new StandbyWatcher(new(call), order.Host).RunAsync(result.Index);
+            var watcher = new StandbyWatcher(new(call), order.Host);
+            var isEmpty = await watcher.RunAsync(result.Index);
+            var question = $"Move {string.Join(", ", watcher.NeedingRestart)} too, and restart what cannot move live?";
+            if (order.Live && watcher.NeedingRestart.Count > 0 && call.Terminal.Agrees(Terminal.Plain(question)))
+                return await BeginAsync(call, order with { Live = false }, wait);
             return wait && !isEmpty ? ExitCodes.NeedsAttention : ExitCodes.Ok;
         }
         catch (Exception e) when (e is OperationCanceledException || ProcedureException.IsClusterFailure(e))

@@ -35,8 +35,12 @@ internal sealed class ClusterOperator(CommandContext call)
 
     public Task<StatusDto> StatusAsync() => GetAsync<StatusDto>(ApiContract.Status);
 
-    public async Task<IReadOnlyList<PlannedMoveDto>> PlanAsync(string host) =>
-        (await GetAsync<StandbyPlanDto>($"{ApiContract.StandbyPlan}?host={Uri.EscapeDataString(host)}")).Vms;
+    /// <summary>The moves that would empty a host now, or later when no backup or other task delays them.</summary>
+    public async Task<IReadOnlyList<PlannedMoveDto>> PlanAsync(string host, bool isLater = false)
+    {
+        var query = $"host={Uri.EscapeDataString(host)}{(isLater ? "&later=true" : "")}";
+        return (await GetAsync<StandbyPlanDto>($"{ApiContract.StandbyPlan}?{query}")).Vms;
+    }
 
     /// <summary>Gives a command, and waits until this member's status includes it.</summary>
     public async Task OrderAsync<T>(string path, T command)

@@ -20,12 +20,16 @@ internal sealed class StandbyWatcher(ClusterOperator cluster, string host)
 
     private long _lastMove;
 
+    /// <summary>The VMs that have stayed in the end because the standby allows no restart.</summary>
+    public List<string> NeedingRestart { get; private set; } = [];
+
     /// <summary>Whether the host is empty in the end, and its VMs run elsewhere.</summary>
     public async Task<bool> RunAsync(long? entry)
     {
         _lastMove = _clock.GetTimestamp();
         var end = await cluster.WaitAsync(Timeout, async status => status.Index < entry ? "for the journal" : await WhyWaitAsync(status));
         var plan = await cluster.PlanAsync(host);
+        NeedingRestart = [.. plan.Where(vm => vm.NeedsRestart).Select(vm => vm.Vm)];
         var stalled = end.WhyUnhealthy() ?? "no move has begun: see actorha status";
         List<string> left =
         [

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorHa.Cli.Commands;
+using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Procedures;
 
@@ -39,9 +40,10 @@ internal sealed class UpdateCommand
         var update = new RollingUpdate(cluster, file);
         var progress = unfinished ?? await update.PlanAsync();
         if (parsed.GetValue(_restarts)) progress = progress with { AllowsRestarts = true };
-        PrintPlan(cluster, progress, isContinued: unfinished is not null);
+        if (!isAfterReboot) PrintPlan(cluster, progress, await cluster.StatusAsync(), isContinued: unfinished is not null);
         if (parsed.GetValue(_dryRun)) return ExitCodes.Ok;
-        var isAgreed = isAfterReboot || parsed.GetValue(_yes) || terminal.Confirm("Update and reboot these hosts?");
+        var question = unfinished is null ? "Update and reboot these hosts?" : "Finish this update?";
+        var isAgreed = isAfterReboot || parsed.GetValue(_yes) || terminal.Confirm(question);
         if (!isAgreed) return ExitCodes.Bad;
         try
         {
@@ -59,10 +61,14 @@ internal sealed class UpdateCommand
         }
     }
 
-    private static void PrintPlan(ClusterOperator cluster, UpdateProgress progress, bool isContinued)
+    private static void PrintPlan(ClusterOperator cluster, UpdateProgress progress, StatusDto status, bool isContinued)
     {
-        cluster.Print(isContinued ? "An update is unfinished. These hosts are left:" : "The hosts are updated in this order:");
-        foreach (var line in progress.Hosts.SelectMany(host => host.Describe())) cluster.Print(line);
+        var zone = cluster.Call.Terminal.Clock.LocalTimeZone;
+        var date = progress.Began is { } began ? $" of {TimeZoneInfo.ConvertTime(began, zone):yyyy-MM-dd HH:mm}" : "";
+        cluster.Print(isContinued ? $"An update{date} is unfinished. These steps are left:" : "The hosts are updated in this order:");
+        var rebooted = RollingUpdate.HasRebooted(status, progress) ? progress.Hosts[0] : null;
+        var lines = progress.Hosts.SelectMany(host => host == rebooted ? host.DescribeRest(status) : host.Describe());
+        foreach (var line in lines) cluster.Print(line);
         cluster.Print(progress.AllowsRestarts
             ? "If the hypervisor refuses a live move, that guest is restarted."
             : "If the hypervisor refuses a live move, the update stops. With --allow-restarts, that guest is restarted instead.");

@@ -4,7 +4,14 @@ namespace ActorHa.Core;
 internal static class MoveCommand
 {
     /// <summary>What the command records, or why it is refused.</summary>
-    public static Decision Decide(ClusterState s, MoveVm c)
+    public static Decision Answer(ClusterState s, MoveVm c)
+    {
+        var decision = Decide(s, c);
+        var needsRestart = c.Mode == MoveMode.Live && !decision.Acts && Decide(s, c with { Mode = MoveMode.PreferLive }).Acts;
+        return decision with { NeedsRestart = needsRestart };
+    }
+
+    private static Decision Decide(ClusterState s, MoveVm c)
     {
         if (c.Target is { } here && s.Owns(here, c.Vm) && s.Vm(c.Vm).MoveTo is not null && s.Maintenance is null)
             return GroupMoves.Cancel(s, new CancelMove(c.Vm, c.Operator));

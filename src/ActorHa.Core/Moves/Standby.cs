@@ -5,6 +5,9 @@ public sealed record SetStandby(MemberName Host, bool On, string Operator) : Com
 {
     /// <summary>Its VMs do not wait for the operations that are open on them, such as a backup.</summary>
     public bool Force { get; init; }
+
+    /// <summary>See <see cref="HostState.IsStandbyLive"/>.</summary>
+    public bool IsLive { get; init; }
 }
 
 /// <summary>
@@ -24,6 +27,19 @@ public sealed record StandbyEnded(MemberName Host, string Operator) : Event
     public override ClusterState Apply(ClusterState s, long index) => s.With(Host, h => h with { Standby = null });
 }
 
+/// <summary>See <see cref="HostState.IsStandbyLive"/>. Moves that have failed before are tried again at once.</summary>
+[Since("0.6.0")]
+public sealed record StandbyModeSet(MemberName Host, bool IsLive) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index)
+    {
+        foreach (var vm in s.Vms.Keys)
+            if (s.Owns(Host, vm)) s = s.With(vm, v => v with { FailedMove = null });
+        return s.With(Host, h => h with { IsStandbyLive = IsLive });
+    }
+}
+
 /// <summary>Empties a host that is in standby or isolated, one VM after the other, with ordinary moves (docs/cases.md, 48).</summary>
 internal static class StandbyRules
 {
@@ -33,18 +49,25 @@ internal static class StandbyRules
         if (!s.Config.Hosts.ContainsKey(c.Host)) return Decision.Refused($"there is no host {c.Host}");
         var set = s.Host(c.Host).Standby;
         Event[] forced = c.Force ? [.. OperationRecords.Override(s, s.Vms.Keys.Where(vm => s.Owns(c.Host, vm)), c.Operator)] : [];
+        var vms = s.Config.Vms.Keys.Where(vm => s.Owns(c.Host, vm)).ToList();
+        var isLive = c.IsLive && vms.Count > 0;
+        Event[] mode = isLive == s.Host(c.Host).IsStandbyLive ? [] : [new StandbyModeSet(c.Host, isLive)];
         return (c.On, set) switch
         {
+            (true, not null) when !c.IsLive && mode.Length > 0 =>
+                Decision.Record("standby on", $"{c.Operator} lets VMs restart that cannot leave {c.Host} live", [.. mode, .. forced]),
             (true, not null) when forced.Length > 0 =>
                 Decision.Record("standby on", $"{c.Operator} has {c.Host} emptied without waiting for its hypervisor's tasks", forced),
             (true, not null) => Decision.Already($"{c.Host} is in standby already, set by {set}"),
             (false, null) => Decision.Already($"{c.Host} is not in standby"),
+            (true, _) when !s.AllRead(mode) =>
+                Decision.Refused("beside a member before 0.6.0, a standby may restart guests") with { NeedsRestart = true },
             (true, _) =>
                 Decision.Record(
                     "standby on",
                     $"{c.Operator} sets {c.Host} to standby: its VMs move to other hosts where possible"
-                        + MoveRules.RestartNote(s, s.Config.Vms.Keys.Where(vm => s.Owns(c.Host, vm))) + HostInventory.Note(s, c.Host),
-                    [new StandbyBegan(c.Host, c.Operator), .. forced]),
+                        + MoveRules.RestartNote(s, isLive ? [] : vms) + HostInventory.Note(s, c.Host),
+                    [new StandbyBegan(c.Host, c.Operator), .. mode, .. forced]),
             _ => Decision.Record("standby off", $"{c.Operator} ends standby of {c.Host}: it takes VMs again", new StandbyEnded(c.Host, c.Operator)),
         };
     }
@@ -79,6 +102,23 @@ internal static class StandbyRules
     /// <summary>Why it stays.</summary>
     public static string WhyKept(ClusterState s, View v, VmName vm) => WhyGroupLater(s, v, vm) ?? WhyNowhere(s, v, vm);
 
+    /// <summary>Whether a VM that stays could leave if the standby allowed its restart.</summary>
+    public static bool NeedsRestart(ClusterState s, View v, VmName vm) =>
+        AllowsNoRestart(s.Host(s.Vm(vm).Owner!.Host))
+        && (s.Vm(vm).FailedMove is not null || WhyRestart(s, vm) is not null)
+        && MoveTargets.Best(s, v, vm) is not null;
+
+    /// <summary>The guests of an isolated host are out of service already.</summary>
+    private static bool AllowsNoRestart(HostState host) => host is { Standby: not null, IsStandbyLive: true, Isolation: null };
+
+    /// <summary>Why a VM's move is known to need a restart that its host's standby does not allow; null = it is not.</summary>
+    private static string? WhyRestart(ClusterState s, VmName vm)
+    {
+        if (s.Vm(vm) is not { Active: true, Owner: { } owner } state || !s.MayMove(vm)) return null;
+        if (!AllowsNoRestart(s.Host(owner.Host))) return null;
+        return MoveRules.WhyNotLive(state, s.Config.Vms[vm]) is { } why ? $"its move needs a restart: {why}" : null;
+    }
+
     private static Decision? MoveNext(ClusterState s, View v, Refusals no, string condition, string by)
     {
         var here = VmsOf(s, v.Self);
@@ -86,6 +126,7 @@ internal static class StandbyRules
         if (s.Config.Vms.FirstOrDefault(vm => IsOnItsWay(s.Vm(vm.Key), vm.Value) && !IsOnlyWaiting(s, vm.Key)) is { Value: not null } busy)
             return no.Say(v.Self.Value, $"{v.Self} is {condition}: the next VM leaves it when {busy.Key} runs");
         var mode = v.CanMigrate ? MoveMode.PreferLive : MoveMode.Offline;
+        if (v.CanMigrate && AllowsNoRestart(s.Host(v.Self))) mode = MoveMode.Live;
         foreach (var vm in here)
             if (TargetOf(s, v, vm) is { } target)
                 return Decision.Record(
@@ -126,7 +167,8 @@ internal static class StandbyRules
             .Select(other => WhyLater(s, v, other) is { } why ? $"it must run with {other}: {why}" : null)
             .FirstOrDefault(why => why is not null);
 
-    private static string? WhyLater(ClusterState s, View v, VmName vm) => Eligibility.Of(Purpose.LeaveStandby, s, v, vm)?.Text;
+    private static string? WhyLater(ClusterState s, View v, VmName vm) =>
+        Eligibility.Of(Purpose.LeaveStandby, s, v, vm)?.Text ?? WhyRestart(s, vm);
 
     /// <summary>
     /// Whether the next move waits for this VM. If one move fails, the next would probably fail too, so the wait lasts until the VM runs or

@@ -56,6 +56,7 @@ internal sealed class CommandQueue(DecisionContext context, AppliedJournal journ
             {
                 Elsewhere = decision.IsForAnotherMember,
                 IsTemporary = decision.IsTemporary,
+                NeedsRestart = decision.NeedsRestart,
             });
         }
         return null;

@@ -155,4 +155,7 @@ public sealed record AnswerCommand(long Ticket, bool Accepted, string Because, l
 
     /// <summary>Refused for something that usually passes within seconds.</summary>
     public bool IsTemporary { get; init; }
+
+    /// <summary>See <see cref="Decision.NeedsRestart"/>.</summary>
+    public bool NeedsRestart { get; init; }
 }

@@ -34,7 +34,8 @@ internal static class WitnessRights
     private static bool IsOfOperators(Event e) => e
         is VmWanted or VmMoveOrdered or VmMovePlanned or VmMoveDropped or VmKeptOnHost or VmGroupMoveBegan or VmGroupMoveEnded
         or VmOperationOverridden or GuestChecksPaused or StandbyBegan or StandbyEnded or HostReleased or MaintenanceBegan
-        or MaintenanceEnded or VmSearchBegan or ClusterStopBegan or ClusterStopEnded or ProtectionBegan or ProtectionEnded;
+        or MaintenanceEnded or VmSearchBegan or ClusterStopBegan or ClusterStopEnded or ProtectionBegan or ProtectionEnded
+        or StandbyModeSet;
 
     private static bool IsOfObserving(Event e) => e
         is WouldRequestFence or WouldWithdrawFence or WouldPowerOff or OutageBegan or OutageEnded or SilenceObserved

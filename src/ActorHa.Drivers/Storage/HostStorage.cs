@@ -37,7 +37,7 @@ internal sealed class HostStorage
     public HostStorage(StorageSystem system, Action<string> log)
     {
         (_log, _evicted) = (log, new(system.Time, TimeSpan.FromSeconds(1), TimeSpan.Zero));
-        (Lvm, Drbd, Folders) = (new(system), new(system), new(system));
+        (Lvm, Drbd, Folders, CephDaemons) = (new(system), new(system), new(system), new(system));
         // A new kind of storage is a folder, and an entry here.
         _kinds =
         [
@@ -50,6 +50,8 @@ internal sealed class HostStorage
     public DrbdStorage Drbd { get; }
 
     public FolderStorage Folders { get; }
+
+    public LocalCephDaemons CephDaemons { get; }
 
     /// <summary>Null = nothing is prepared, evicted or released.</summary>
     public IStorageAuthority? Authority { get; set; }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace ActorHa.Ports.Api;
 
@@ -181,4 +182,8 @@ public sealed record CommandResult(bool Accepted, string Because, long? Index = 
 {
     /// <summary>The member that decided the command, if the command was forwarded.</summary>
     public string? DecidedBy { get; init; }
+
+    /// <summary>The command was refused only because it allows no restart of a guest.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsRestart { get; init; }
 }

@@ -144,6 +144,10 @@ public sealed record FenceConfirmCommand(string Host, string TypedName, string O
 /// <param name="Operator">The operator who gives the command.</param>
 public sealed record StandbyCommand(string Host, bool On, string Operator)
 {
+    /// <summary>A guest that cannot move live stays, until the command is given again without this.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Live { get; init; }
+
     /// <summary>The host's VMs do not wait for the tasks that its hypervisor is running, such as backups.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Force { get; init; }

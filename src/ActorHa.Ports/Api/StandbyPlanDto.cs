@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorHa.Ports.Api;
 
 /// <summary>The plan for a host's managed VMs if the host were put on standby now.</summary>
@@ -9,4 +11,13 @@ public sealed record StandbyPlanDto(IReadOnlyList<PlannedMoveDto> Vms);
 /// <param name="Target">The VM's next host; null if it would stay.</param>
 /// <param name="Restarts">The VM cannot move live. Its hypervisor may find further obstacles when the move begins.</param>
 /// <param name="Reason">Why the VM would stay or restart.</param>
-public sealed record PlannedMoveDto(string Vm, string? Target, bool Restarts, string Reason);
+public sealed record PlannedMoveDto(string Vm, string? Target, bool Restarts, string Reason)
+{
+    /// <summary>The VM stays because it is configured so: without failover, or apart from a VM on each other host.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Intended { get; init; }
+
+    /// <summary>The VM stays because it has not moved live, and the standby allows no restart.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsRestart { get; init; }
+}

@@ -31,10 +31,18 @@ public enum UpdateAction
 
 /// <summary>A host's answer to an <see cref="UpdateRequest"/>.</summary>
 /// <param name="Command">The host's <c>member.update-command</c>; empty if it has none.</param>
-/// <param name="IsRunning">The command is running.</param>
+/// <param name="IsRunning">The command is running, or systemd does not say at the moment.</param>
 /// <param name="HasSucceeded">The command's last run in this boot has ended with exit code 0.</param>
 public sealed record UpdateStateDto(IReadOnlyList<string> Command, bool IsRunning, bool HasSucceeded)
 {
     /// <summary>The systemd unit in which the command runs.</summary>
     public const string Unit = "actorha-update-command";
+
+    /// <summary>Describes a backup that is running on the host; null = none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Backup { get; init; }
+
+    /// <summary>Why the storage cannot do without the host now; null = it can.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? StorageNeed { get; init; }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using ActorHa.Agent.Procedures;
 using ActorHa.Core;
+using ActorHa.Ports;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Tests.Procedures;
@@ -12,6 +13,7 @@ public sealed class HostUpdaterTests
 
     private readonly List<string> _ran = [];
     private string? _unitState;
+    private HostWork? _work;
 
     private ClusterState _state =
         (ClusterState.Empty with { Trust = new() { Key = "key" } }).With(Self, h => h with { Joined = new(1), Standby = "root" });
@@ -62,6 +64,28 @@ public sealed class HostUpdaterTests
         Assert.Empty(_ran);
     }
 
+    [Theory]
+    [InlineData("Failed to connect to system scope bus via local transport: Connection refused", true)]
+    [InlineData("systemctl did not exit within 30 s", true)]
+    [InlineData("a warning\n failed", false)]
+    [InlineData("inactive", false)]
+    public void A_command_has_ended_only_when_systemd_says_so(string answer, bool isRunning)
+    {
+        _unitState = answer;
+        var state = Updater().Answer(_state, Signed(Reboot with { Action = UpdateAction.Show }));
+        Assert.Equal((isRunning, false), (state.IsRunning, state.HasSucceeded));
+        if (isRunning) AssertRefused("systemd does not answer", Signed(Reboot with { Action = UpdateAction.Run }));
+    }
+
+    [Theory]
+    [InlineData("a backup job", null)]
+    [InlineData(null, "Ceph")]
+    public void A_host_does_not_reboot_during_a_backup_or_while_its_storage_is_needed(string? backup, string? need)
+    {
+        _work = new(backup, need);
+        AssertRefused($"{backup}{need}", Signed(Reboot));
+    }
+
     private void AssertRefused(string why, UpdateRequest request)
     {
         Assert.Contains(why, Assert.ThrowsAny<Exception>(() => Updater().Answer(_state, request)).Message);
@@ -75,7 +99,17 @@ public sealed class HostUpdaterTests
         if (words[0] == "is-active") return _unitState;
         _ran.Add($"{program} {string.Join(' ', words)}");
         return null;
-    }));
+    }))
+    {
+        Work = _work,
+    };
+
+    private sealed class HostWork(string? backup, string? need) : IKnowsHostWork
+    {
+        public string? RunningBackup() => backup;
+
+        public string? WhyStorageNeedsHost() => need;
+    }
 
     private sealed class Keys(bool isHost) : IJournalKeys
     {

@@ -21,6 +21,7 @@ internal sealed class ScriptedSite : IAsyncDisposable
         Get(ApiContract.Forecast, _ => new ForecastDto(false, 0, []));
         Get(ApiContract.Site, _ => new SiteDto(true, "", [.. Members.Keys.Select(Report)], []));
         Get(ApiContract.StandbyPlan, query => new StandbyPlanDto([.. Vms.Values.Where(vm => vm.Host == query["host"]).Select(Plan)]));
+        Get(ApiContract.History, _ => Samples.History with { Entries = [] });
         Post<VmCommand>(ApiContract.Vm, Move);
         Post<StandbyCommand>(ApiContract.Standby, Standby);
         Post<FenceDrillCommand>(ApiContract.WatchdogDrill, drill => Did($"refuse drill {drill.Host}") with { Accepted = false });
@@ -48,6 +49,13 @@ internal sealed class ScriptedSite : IAsyncDisposable
     public bool CommandFails { get; set; }
 
     public bool RefusesLiveMoves { get; set; }
+
+    /// <summary>Changes what a host answers to a step of an update.</summary>
+    public Func<string, UpdateStateDto, UpdateStateDto> UpdateState { get; set; } = (_, state) => state;
+
+    /// <summary>Runs a command on a terminal, at which a person types this answer.</summary>
+    public Task<(int Code, string Out, string Error)> TypeAsync(string command, string answer) =>
+        new Run { Colour = true, Person = true, Typed = answer }.Of([.. command.Split(' '), "--socket", _agent.Socket]);
 
     public bool DevicesIdentifyHosts { get; set; } = true;
 
@@ -77,7 +85,8 @@ internal sealed class ScriptedSite : IAsyncDisposable
 
     private CommandResult Move(VmCommand move)
     {
-        if (RefusesLiveMoves && move.Live == true) return new(true, "it will fail");
+        if (RefusesLiveMoves && move.Live == true) return new(true, "it will fail", Status.Index);
+        if (Plan(Vms[move.Vm]).Restarts && move.Live == true) return new(false, "not live") { NeedsRestart = true };
         Vms[move.Vm] = Vms[move.Vm] with { Host = move.Target };
         return Did($"{(RefusesLiveMoves ? "restart" : "move")} {move.Vm} {move.Target}");
     }
@@ -85,6 +94,7 @@ internal sealed class ScriptedSite : IAsyncDisposable
     private CommandResult Standby(StandbyCommand standby)
     {
         Members[standby.Host] = Members[standby.Host] with { Standby = standby.On ? standby.Operator : null };
+        if (!standby.Live) Plans.RemoveAll(plan => plan.NeedsRestart);
         foreach (var vm in Vms.Values.Where(vm => standby.On && vm.Host == standby.Host).ToList())
             Vms[vm.Name] = vm with { Host = Plan(vm).Target ?? vm.Host };
         return Did($"standby {(standby.On ? "on" : "off")} {standby.Host}");
@@ -95,7 +105,7 @@ internal sealed class ScriptedSite : IAsyncDisposable
         var (host, guests) = (Members[request.Host], Vms.Values.Count(vm => vm.Host == request.Host));
         if (request.Action == UpdateAction.Reboot) Members[host.Name] = host with { Incarnation = host.Incarnation + 1 };
         if (request.Action != UpdateAction.Show) Did($"{request.Action} {host.Name} with {guests} guests");
-        return new(["/usr/local/sbin/upgrade"], IsRunning: false, HasSucceeded: !CommandFails);
+        return UpdateState(host.Name, new(["/usr/local/sbin/upgrade"], IsRunning: false, HasSucceeded: !CommandFails));
     }
 
     private CommandResult Did(string act)

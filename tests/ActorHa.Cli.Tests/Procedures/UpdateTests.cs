@@ -103,6 +103,101 @@ public sealed class UpdateTests
         Assert.Equal(Steps[..3], site.Acts);
     }
 
+    [Fact]
+    public async Task An_old_unfinished_update_does_not_pass_for_a_new_one()
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        await site.RunAsync(Update);
+        site.RefusesLiveMoves = true;
+        Assert.Equal(1, (await site.RunAsync(AfterReboot)).Code);
+        site.Vms["mail"] = site.Vms["mail"] with { Host = "applejack" };
+
+        var (_, text, _) = await site.RunAsync(Update);
+        Assert.Matches(@"(?s)An update of \d{4}-.*This run has updated no host", text);
+        Assert.DoesNotMatch("runs /usr/local/sbin/upgrade|mail|All hosts", text);
+    }
+
+    [Fact]
+    public async Task A_host_without_a_command_is_not_called_updated()
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        site.UpdateState = (host, state) => host == "rainbowdash" ? state with { Command = [] } : state;
+        await site.RunAsync(Update);
+        Assert.EndsWith("Not updated, for lack of a member.update-command: rainbowdash.\n", (await site.RunAsync(AfterReboot)).Out);
+    }
+
+    [Fact]
+    public async Task An_update_stops_once_when_the_updated_host_has_crashed()
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        site.AfterAct = act =>
+        {
+            var host = site.Members["rainbowdash"];
+            if (act == Steps[5]) site.Members[host.Name] = host with { Incarnation = host.Incarnation + 1, Fences = 1 };
+        };
+        Assert.Contains("rainbowdash has booted again", (await site.RunAsync(Update)).Error);
+        Assert.Equal(Steps[..6], site.Acts);
+        await site.RunAsync(Update);
+        Assert.Equal(Steps[..10], site.Acts);
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(3, true)]
+    [InlineData(5, true)]
+    [InlineData(9, true)]
+    [InlineData(6, false)]
+    [InlineData(9, false)]
+    public async Task Moves_and_reboots_wait_for_a_backup_on_any_host_and_for_Ceph(int step, bool isBackup)
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        var busyAnswers = 8;
+        site.UpdateState = (host, state) =>
+        {
+            if (host != "applejack" || site.Acts.Count != step || busyAnswers == 0) return state;
+            busyAnswers--;
+            return isBackup ? state with { Backup = "a backup job" } : state with { StorageNeed = "Ceph" };
+        };
+        var (code, text, _) = await site.RunAsync(Update);
+        Assert.Equal((0, 0, step == 0), (code, busyAnswers, text.Contains("wait for applejack: a backup job", StringComparison.Ordinal)));
+        Assert.Equal(Steps[..10], site.Acts);
+    }
+
+    [Fact]
+    public async Task Guests_that_must_run_apart_go_down_with_their_hosts()
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        foreach (var vm in site.Vms.Keys) site.Plans.Add(new(vm, null, false, "it must run apart") { Intended = true });
+        Assert.Matches("(?s)blogs STAYS.*mail STAYS", (await site.RunAsync(Update)).Out);
+        Assert.Contains("Reboot applejack with 1 guests", site.Acts);
+    }
+
+    [Theory]
+    [InlineData(true, "y", "rainbowdash")]
+    [InlineData(true, "", "applejack")]
+    [InlineData(false, "y", "rainbowdash")]
+    [InlineData(false, "n", "applejack")]
+    public async Task On_a_terminal_a_move_asks_before_a_restart(bool isForeseen, string answer, string host)
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        site.RefusesLiveMoves = !isForeseen;
+        site.Plans.Add(new("mail", "rainbowdash", isForeseen, ""));
+        var (code, text, _) = await site.TypeAsync("vm move mail rainbowdash", answer);
+        Assert.Contains("[y/N]", text);
+        Assert.Equal((answer == "y" ? 0 : 1, host), (code, site.Vms["mail"].Host));
+    }
+
+    [Theory]
+    [InlineData("y", "rainbowdash")]
+    [InlineData("n", "applejack")]
+    public async Task On_a_terminal_a_standby_asks_before_a_restart(string answer, string host)
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        site.Plans.Add(new("mail", null, false, "it is a container") { NeedsRestart = true });
+        Assert.Contains("Move mail too", (await site.TypeAsync("standby on applejack", answer)).Out);
+        Assert.Equal(host, site.Vms["mail"].Host);
+    }
+
     [Theory]
     [InlineData("applejack --wait", false, 0, "applejack is empty")]
     [InlineData("rainbowdash --wait", false, 4, "blogs stays on rainbowdash: no memory")]

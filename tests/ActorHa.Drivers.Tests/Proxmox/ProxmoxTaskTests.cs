@@ -36,6 +36,7 @@ public sealed class ProxmoxTaskTests
         var (locked, unlocked, other) = (cluster.Add("hostb", "lock: backup"), cluster.Add("hostb"), cluster.Add("hostb"));
         var agent = cluster.Agent("hostb", [locked, unlocked, other], patience: 2);
         using var job = FakeWork.Task("vzdump", "", open: Path.Combine(cluster.Dir, $"qemu-{unlocked.Id}.log"));
+        Assert.Equal("a backup job of root@pam is running", agent.RunningBackup());
         Assert.False((await KillAsync(agent, locked.Vm)).Drained);
         Assert.False((await KillAsync(agent, unlocked.Vm)).Drained);
         await UntilAsync(async () => (await KillAsync(agent, other.Vm)).Drained);

@@ -78,6 +78,19 @@ public sealed class EvictionTests
         Assert.Equal((seconds, remedy), ((int?)delay?.Length.TotalSeconds, delay?.Remedy));
     }
 
+    [Theory]
+    [InlineData("bootstrap-osd", "ceph", false)]
+    [InlineData("osd/ceph-0 osd/ceph-4 mon/ceph-pve-1", "nothing", false)]
+    [InlineData("osd/ceph-0 osd/ceph-4", "ceph osd ok-to-stop 0 4", true)]
+    [InlineData("osd/ceph-0 mon/ceph-pve-1", "ceph mon ok-to-stop pve-1", true)]
+    [InlineData("2a5b08e4-3dca-4ff9-bdb8-0123456789ab/osd.3", "ceph osd ok-to-stop 3", true)]
+    public void A_host_is_needed_until_Ceph_can_do_without_its_daemons(string folders, string fails, bool isNeeded)
+    {
+        foreach (var folder in folders.Split(' ')) _host.Files[$"/var/lib/ceph/{folder}"] = "";
+        _host.Outputs[fails] = null;
+        Assert.Equal(isNeeded, _host.Storage.CephDaemons.WhyNeeded() is not null);
+    }
+
     [Fact]
     public void A_random_NFS_reply_is_read_or_refused()
     {

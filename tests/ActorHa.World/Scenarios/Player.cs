@@ -158,6 +158,7 @@ public sealed class Player
                 break;
             case "protect": _world.Admin.Command(new Protect(_world.Voters, "operator")); break;
             case "unprotect": _world.Admin.Command(new Unprotect("operator")); break;
+            case "standby" when w[2] == "live": _world.Admin.Command(new SetStandby(new(w[1]), true, "operator") { IsLive = true }); break;
             case "standby": _world.Admin.Command(new SetStandby(new(w[1]), w.Is(2, "on", "off"), "operator")); break;
             case "confirm": _world["rainbowdash"].Command(new ConfirmFence(new(w[1]), w[2], "operator")); break;
             case "release": _world.Admin.Command(new ReleaseHost(new(w[1]), "operator")); break;

@@ -26,6 +26,9 @@ internal interface IGuestOperations
     Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync(TimeSpan readTimeout) =>
         Task.FromResult<IReadOnlyDictionary<VmName, VmActivity>>(ImmutableDictionary<VmName, VmActivity>.Empty);
 
+    /// <summary>See <see cref="IKnowsHostWork.RunningBackup"/>.</summary>
+    string? RunningBackup() => null;
+
     /// <summary>See <see cref="VmActivity.IsInert"/>. Asked with each search. It must never be true of a guest that is running.</summary>
     Task<bool> IsInertAsync(WatchedVm vm) => Task.FromResult(false);
 

@@ -96,7 +96,9 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         var check = await backend.CheckAsync(process, order);
         if (check.Obstacle is { } why) return Impossible(why);
         var fingerprint = backend.UsesTunnel ? session.OpenTunnel().Fingerprint : "";
-        var offer = new Offer(fingerprint, check.NeedsSameProcessor ? options.Processor() : "", check.Machine);
+        var offer = new Offer(fingerprint, "", check.Machine);
+        if (check.NeedsSameProcessor && options.CpuInfo() is var own)
+            offer = offer with { Processor = HostProcessor.DigestOf(own), Cpu = HostProcessor.Of(own) };
         return new(MigrationOutcome.Done, JsonSerializer.Serialize(offer));
     }
 
@@ -104,8 +106,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         VmName vm, MigrationOrder order, MigrationSession session, IMigrationBackend backend, CancellationToken cancel)
     {
         var offer = JsonSerializer.Deserialize<Offer>(order.Offer) ?? throw new FormatException("the source has made no offer");
-        if (offer.Processor.Length > 0 && options.Processor() is var own && own != offer.Processor)
-            return Impossible($"its guest uses the host's processor ({offer.Processor}), and the target has another ({own})");
+        if (WhyOtherProcessor(offer) is { } why) return Impossible($"its guest uses the host's processor, and the target {why}");
         if (await processes.FindAsync(vm, cancel) is { } there) return Failed($"the target already has its process {there.Process.Pid}");
         if (await PrepareAsync(vm, order, cancel) is { } storage) return storage;
         var answer = await backend.ReceiveAsync(vm, order, offer.Machine, cancel);
@@ -117,6 +118,14 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         var isAny = options.Address.Equals(IPAddress.Any) || options.Address.Equals(IPAddress.IPv6Any);
         var endpoint = new Endpoint(isAny ? "" : $"{options.Address}", port, tunnel.Fingerprint, backend.WaitsAtSwitchover);
         return new(MigrationOutcome.Done, JsonSerializer.Serialize(endpoint));
+    }
+
+    private string? WhyOtherProcessor(Offer offer)
+    {
+        if (offer.Processor.Length == 0) return null;
+        if (offer.Cpu is { } source) return source.WhyNotOn(HostProcessor.Of(options.CpuInfo()));
+        var own = HostProcessor.DigestOf(options.CpuInfo());
+        return own == offer.Processor ? null : $"has another ({own} instead of {offer.Processor})";
     }
 
     private async Task<MigrationAnswer> SendAsync(VmName vm, MigrationOrder order, MigrationSession session, IMigrationBackend backend)
@@ -224,9 +233,10 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     }
 
     /// <param name="Fingerprint">The fingerprint of the source's tunnel certificate; empty without a tunnel.</param>
-    /// <param name="Processor">The source's processor, if the target must have the same; otherwise empty.</param>
+    /// <param name="Processor">The digest of the source's processor, if the guest uses that; otherwise empty.</param>
     /// <param name="Machine">See <see cref="MigrationCheck.Machine"/>.</param>
-    private sealed record Offer(string Fingerprint, string Processor, string Machine);
+    /// <param name="Cpu">The same processor with its features; null from a member before 0.6.0.</param>
+    private sealed record Offer(string Fingerprint, string Processor, string Machine, HostProcessor? Cpu = null);
 
     /// <param name="Address">Where the target listens; empty = at all its addresses.</param>
     /// <param name="Port">The target's TCP port.</param>

@@ -12,6 +12,6 @@ public sealed record MigrationOptions
     /// <summary>The address of another host that receives at all of its addresses.</summary>
     public Func<MemberName, IPAddress?> AddressOf { get; init; } = _ => null;
 
-    /// <summary>Identifies this host's processor model and features.</summary>
-    internal Func<string> Processor { get; init; } = HostProcessor.Read;
+    /// <summary>Reads the description of this host's processors.</summary>
+    internal Func<string> CpuInfo { get; init; } = () => File.ReadAllText("/proc/cpuinfo");
 }

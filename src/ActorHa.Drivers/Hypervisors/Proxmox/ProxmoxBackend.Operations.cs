@@ -25,6 +25,14 @@ internal abstract partial class ProxmoxBackend
         return all.ToDictionary();
     }
 
+    public string? RunningBackup()
+    {
+        var tasks = WorkAsync(CancellationToken.None).GetAwaiter().GetResult();
+        return tasks.Find(task => task.Upid?.Kind == OperationKind.Backup) is { Upid: { } job }
+            ? $"a backup job of {job.User} is running"
+            : null;
+    }
+
     private async Task<VmActivity> ActivityAsync(string id, List<ProxmoxTaskProcess> work, bool hasRebootRequest, TimeSpan readTimeout)
     {
         var workers = work.FindAll(w => w.IsAbout(id, null));

@@ -10,7 +10,6 @@ namespace ActorHa.Drivers.Storage.Ceph;
 /// </summary>
 internal sealed class LocalCephOsds(StorageSystem system)
 {
-    private const string Folder = "/var/lib/ceph";
     private const string Reporters = "mon_osd_min_down_reporters";
 
     private static readonly TimeSpan UsualReportTimeout = TimeSpan.FromSeconds(900);
@@ -19,19 +18,13 @@ internal sealed class LocalCephOsds(StorageSystem system)
     private readonly ExpiringCache<StorageDelay> _delay = new(system.Time, TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(1));
     private StorageDelay? _lastKnown;
 
-    /// <summary>Packages keep an OSD in <c>osd/ceph-N</c>, and cephadm in <c>FSID/osd.N</c>.</summary>
-    private bool AreThere => system.List($"{Folder}/osd").Any() || system.List(Folder)
-        .Where(name => Guid.TryParse(name, out _))
-        .SelectMany(cluster => system.List($"{Folder}/{cluster}"))
-        .Any(daemon => daemon.StartsWith("osd.", StringComparison.Ordinal));
-
     /// <summary>How long writes would hang after this host's death; null = it has no OSD.</summary>
     public StorageDelay? Delay()
     {
-        if (!AreThere) return null;
+        if (!LocalCephDaemons.IdsOf(system, "osd").Any()) return null;
         try
         {
-            return _lastKnown = _delay.Get(Folder, Ask);
+            return _lastKnown = _delay.Get("", Ask);
         }
         catch (Exception e) when (e is IOException or JsonException)
         {
