@@ -17,12 +17,29 @@ public static class Evictions
         var wasPoweredOn = h.PowerOn is not null || (h.LastFenced > held.Index && h.SwitchedOff is null);
         if (wasPoweredOn || peer.IsHeard || peer.Verdict is Verdict.AgentSilent or Verdict.Contradiction) return [];
         var isJustProven = v.OwnEntries.Contains(h.LastFenced) && v.SinceLearned(h.LastFenced) < StillOffFor;
-        var isOff = h.SwitchedOff is not null && !v.IsLate(s.Config.Timers) && (isJustProven || peer.Verdict == Verdict.PoweredOff);
+        var readsOff = peer is { Verdict: Verdict.PoweredOff, IsPowerOld: false };
+        var isOff = h.SwitchedOff is not null && !v.IsLate(s.Config.Timers) && (isJustProven || readsOff);
         return [.. held.Clients.Where(client => MayEvict(client, isOff))];
     }
 
-    /// <summary>The clients that it could evict if it had not just been stalled. They are worth a short wait.</summary>
-    public static int CountAfterStall(ClusterState s, View v, VmName vm) => Allowed(s, v with { LateAt = null }, vm).Count;
+    /// <summary>The clients that it could evict after a stall, or with the next reading. They are worth a short wait.</summary>
+    public static int CountAfterStall(ClusterState s, View v, VmName vm)
+    {
+        if (s.Vm(vm).Clients?.Owner.Host is not { } host) return 0;
+        var soon = v with { LateAt = null, Peers = v.Peers.SetItem(host, v.Peer(host) with { IsPowerOld = false }) };
+        return Allowed(s, soon, vm).Count;
+    }
+
+    /// <summary>Whether a VM is being started for which a client of this host may be evicted only while the host reads "off".</summary>
+    internal static bool NeedReadingsOf(ClusterState s, MemberName host)
+    {
+        foreach (var (vm, state) in s.Derived.Vms)
+        {
+            if (state is not { Active: false, Clients: { } held } || held.Owner.Host != host) continue;
+            if (s.IsOwned(vm) && held.Clients.Any(client => client.IsOfAnyBoot)) return true;
+        }
+        return false;
+    }
 
     /// <summary>How long the storage would hold a VM up that fails over between these hosts; null = not at all.</summary>
     /// <param name="vm">The VM.</param>

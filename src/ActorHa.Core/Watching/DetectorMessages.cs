@@ -52,13 +52,25 @@ public sealed record ProbeAnswered(Instant Asked, bool Answers) : DetectorMessag
 /// <param name="IsHost">Whether it is a host in the current configuration, which can change; null = as before.</param>
 public sealed record BootKnown(ulong Boot, Timers Timers, Epoch? Request = null, bool? IsHost = null) : DetectorMessage
 {
+    /// <summary>Null unless the peer is proven off, and no rule waits for a recent reading of its power.</summary>
+    public KnownOff? Off { get; init; }
+
     /// <summary>The message for a peer's failure detector after the state has changed.</summary>
     public static BootKnown Of(ClusterState s, MemberName peer)
     {
         var host = s.Host(peer);
-        return new(BootKeys.Of(host.Boot), s.Config.Timers, host.Request?.Number, s.Config.Hosts.ContainsKey(peer));
+        var isProven = !host.IsLiving && host.Joined > Incarnation.None;
+        return new(BootKeys.Of(host.Boot), s.Config.Timers, host.Request?.Number, s.Config.Hosts.ContainsKey(peer))
+        {
+            Off = isProven && !Evictions.NeedReadingsOf(s, peer) ? new(host.LastFenced, host.PowerOn?.Index) : null,
+        };
     }
 }
+
+/// <summary>What the journal says of a host whose power is read seldom. After any change it is read at once.</summary>
+/// <param name="Proof">The entry of its newest proof.</param>
+/// <param name="PowerOn">The entry of an open order to power it on.</param>
+public sealed record KnownOff(long Proof, long? PowerOn);
 
 /// <summary>
 /// A hint that the peer's power may have changed, such as a trap from its chassis. It triggers queries, but is never evidence, so a forged

@@ -141,6 +141,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         // The target of a new fence request is probed at once. If its agent is down, only a probe response can show that it is alive.
         if (known.Request is { } request && request != _request) _queries.MakeProbeDue();
         _request = known.Request;
+        _queries.Know(known.Off, now);
 
         if (known.Boot == _signs.Boot || !_isHost) return;
         _signs.BeginBoot(known.Boot, now);
@@ -150,7 +151,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
 
     private DetectorQueries DueQueries(Instant now)
     {
-        if (now - LastSign >= _timers.LookAfter) return _queries.ForSilence(now, LastSign, _isHost);
+        if (now - LastSign >= _timers.LookAfter) return _queries.ForSilence(now, LastSign, LastResponse, _isHost);
         return now >= EarlyQueryAt() ? _queries.ForLateHeartbeat(now, LastSign) : DetectorQueries.None;
     }
 
@@ -205,6 +206,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
             // While the peer boots, another member may hear it a moment before we do.
             Direct = IsRecent(_lastBeat?.At, now) || IsRecent(_signs.FirstHeardAt, now),
             Power = power?.Power ?? Power.Unknown,
+            IsPowerOld = power is not null && _queries.IsPowerOld,
             OffSince = _offReadings.Since(now, LastResponse),
             ConfigNumber = _lastValidBeat?.ConfigNumber ?? 0,
             JournalPosition = _lastValidBeat?.JournalPosition ?? 0,

@@ -16,6 +16,14 @@ internal sealed class PeerQueries
     private static readonly TimeSpan MaxEarlyPause = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan HintInterval = TimeSpan.FromSeconds(1);
 
+    // Each reading can be a login at a BMC, and a host may stay off for weeks. The shorter pause keeps a series of OffReadings unbroken.
+    private static readonly TimeSpan PauseAfterProof = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PauseInLongSilence = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan LongSilence = TimeSpan.FromMinutes(10);
+
+    /// <summary>The journal's word that the peer is off, and when that last changed.</summary>
+    private (KnownOff? Off, Instant At) _known;
+
     // When each kind of query was last sent.
     private Instant? _readAt;
     private Instant? _probedAt;
@@ -28,6 +36,9 @@ internal sealed class PeerQueries
 
     /// <summary>The answered power reading that was requested last.</summary>
     public PowerAnswered? LastPower { get; private set; }
+
+    /// <summary>Whether no newer reading was requested for so long that the host may have booted since <see cref="LastPower"/>.</summary>
+    public bool IsPowerOld { get; private set; }
 
     /// <summary>The first of these times that is still to come, but at most <see cref="Interval"/> from now.</summary>
     public static Instant EarliestAfter(Instant now, ReadOnlySpan<Instant?> times)
@@ -43,12 +54,18 @@ internal sealed class PeerQueries
 
     public void MakeProbeDue() => _probedAt = null;
 
+    public void Know(KnownOff? off, Instant now)
+    {
+        if (off != _known.Off) _known = (off, now);
+    }
+
     public void ForgetEarlyReading() => _readEarlyAt = null;
 
     public void OnPowerRead(PowerAnswered power, Instant now)
     {
         if (!power.Asked.IsNewerThan(LastPower?.Asked)) return;
         LastPower = power;
+        IsPowerOld = false;
         if (power.Reading.Power == Power.Unknown) return;
 
         var pause = (now - power.Asked) * EarlyPauseFactor;
@@ -72,10 +89,12 @@ internal sealed class PeerQueries
         return queries | DetectorQueries.Power;
     }
 
-    public DetectorQueries ForSilence(Instant now, Instant lastSign, bool isHost)
+    public DetectorQueries ForSilence(Instant now, Instant lastSign, Instant lastResponse, bool isHost)
     {
         var queries = DetectorQueries.None;
-        var needsReading = isHost && !HasEarlyReading(now, lastSign);
+        var isPausing = IsPausing(now, lastSign, lastResponse);
+        IsPowerOld |= isPausing && now - LastPower!.Asked > PauseInLongSilence;
+        var needsReading = isHost && !isPausing && !HasEarlyReading(now, lastSign);
         if (needsReading && !IsCurrent(_readAt))
         {
             _readAt = now;
@@ -98,6 +117,16 @@ internal sealed class PeerQueries
         if (now - _hintedAt < HintInterval) return DetectorQueries.None;
         _hintedAt = now;
         return isHost ? DetectorQueries.Power | DetectorQueries.Probe : DetectorQueries.Probe;
+    }
+
+    /// <summary>Whether the last reading will do for now.</summary>
+    private bool IsPausing(Instant now, Instant lastSign, Instant lastResponse)
+    {
+        if (LastPower is not { } last || last.Asked <= lastSign || last.Asked < _known.At) return false;
+        var mayBeOnAgain = last.Reading.Power == Power.Off && lastResponse > last.Asked;
+        if (mayBeOnAgain) return false;
+        if (_known.Off is not null) return now - last.Asked < PauseAfterProof;
+        return now - lastSign > LongSilence && now - last.Asked < PauseInLongSilence;
     }
 
     /// <summary>Whether the early reading is in flight or has said "off". After any other answer the power may have gone since.</summary>

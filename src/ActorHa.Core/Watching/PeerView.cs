@@ -26,6 +26,9 @@ public sealed record PeerView
     /// <summary>The newest reading of its power since the silence began; Unknown if there is none.</summary>
     public Power Power { get; init; }
 
+    /// <summary>That reading may be half a minute old, because the power of a host that is proven off is read seldom.</summary>
+    public bool IsPowerOld { get; init; }
+
     /// <summary>Configuration that it decides by.</summary>
     public long ConfigNumber { get; init; }
 
@@ -78,6 +81,7 @@ public sealed record PeerView
         && Direct == other.Direct
         && EverHeard == other.EverHeard
         && Power == other.Power
+        && IsPowerOld == other.IsPowerOld
         && ConfigNumber == other.ConfigNumber
         && JournalPosition == other.JournalPosition
         && Boot == other.Boot

@@ -123,6 +123,17 @@ public sealed partial class KernelRules
     }
 
     [Fact]
+    public void Rule_24_an_old_reading_allows_nothing_and_a_start_asks_for_new_ones()
+    {
+        var c = LostApplejack(WithClients()).Later(11).Sees(A, Verdict.PoweredOff)
+            .Sees(v => v with { Peers = v.Peers.SetItem(A, v.Peer(A) with { IsPowerOld = true }) });
+        Assert.Equal([OfOneBoot], Evictable(c));
+        Assert.Equal(2, Evictions.CountAfterStall(c.State, c.View, Mail));
+        Assert.Null(BootKnown.Of(c.State, A).Off);
+        Assert.NotNull(BootKnown.Of(c.State.With(Mail, vm => vm with { Active = true }), A).Off);
+    }
+
+    [Fact]
     public void Rule_24_a_name_that_the_next_boot_has_too_needs_a_recent_reading()
     {
         var c = LostApplejack(WithClients()).Later(11);

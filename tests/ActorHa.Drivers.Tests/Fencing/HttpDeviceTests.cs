@@ -42,6 +42,17 @@ public sealed class HttpDeviceTests
         Assert.DoesNotContain(Lab.Devices.HttpDeviceSimulator.UsualPassword, check.Detail);
     }
 
+    [Fact]
+    public async Task A_wrong_password_does_not_use_up_the_nonces_of_a_shelly()
+    {
+        await using var bench = new HttpDeviceBench("shelly", (_, device) => device.Password = "another");
+        for (var i = 0; i < 20; i++) await bench.PowerAsync();
+        Assert.InRange(((Lab.Devices.ShellySimulator)bench.Device).Nonces.Count, 1, 4);
+        bench.Device.Password = Lab.Devices.HttpDeviceSimulator.UsualPassword;
+        bench.Advance(TimeSpan.FromMinutes(15));
+        Assert.Equal(Core.Power.On, await bench.PowerAsync());
+    }
+
     [Theory, MemberData(nameof(Drivers))]
     public async Task Answers_with_a_random_field_replaced_never_throw_and_never_call_a_running_host_off(string driver)
     {

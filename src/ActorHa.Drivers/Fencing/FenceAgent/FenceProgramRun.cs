@@ -39,6 +39,9 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
     /// <summary>After SIGKILL a process is gone at once, unless it waits for a disk.</summary>
     private static readonly TimeSpan KillTime = TimeSpan.FromSeconds(2);
 
+    /// <summary>ipmitool repeats an unanswered logout after a second, and would go on until the deadline.</summary>
+    private static readonly TimeSpan LogoutTime = TimeSpan.FromSeconds(1.5);
+
     /// <summary>The result for a program that was not started.</summary>
     public static FenceProgramRun Not(string why) => new(FenceProgramOutcome.NotStarted, -1, "", "", why, Task.CompletedTask);
 
@@ -52,6 +55,7 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
     /// <param name="maxBytes">The limit for each of standard output and standard error.</param>
     /// <param name="cancel">Kills the program, as the deadline does.</param>
     /// <param name="complete">Adds the program's arguments and variables, if it has any.</param>
+    /// <param name="isDone">Says from the standard error so far that the program has done its work, and only has to log out.</param>
     /// <remarks>
     /// The program is the first process of its own PID namespace (unshare(1) of util-linux). When it exits, the kernel kills all its
     /// descendants, even those that left its process group, as ssh does under a pseudo terminal. Only then does unshare return. timeout(1)
@@ -64,7 +68,8 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
         TimeSpan deadline,
         int maxBytes,
         CancellationToken cancel,
-        Action<ProcessStartInfo>? complete = null)
+        Action<ProcessStartInfo>? complete = null,
+        Func<string, bool>? isDone = null)
     {
         if (!File.Exists(program)) return Not($"there is no {program}");
         if (deadline <= TimeSpan.Zero || cancel.IsCancellationRequested) return Not("no time left");
@@ -79,7 +84,7 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
             process.Dispose();
             return Not($"{program} cannot be started: {e.Message}");
         }
-        return await SuperviseAsync(process, input, deadline, maxBytes, cancel);
+        return await SuperviseAsync(process, input, deadline, maxBytes, isDone, cancel);
     }
 
     /// <summary>The command line of the program, wrapped in timeout(1) and unshare(1).</summary>
@@ -105,15 +110,16 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
     }
 
     private static async Task<FenceProgramRun> SuperviseAsync(
-        Process process, Func<string?> input, TimeSpan deadline, int maxBytes, CancellationToken cancel)
+        Process process, Func<string?> input, TimeSpan deadline, int maxBytes, Func<string, bool>? isDone, CancellationToken cancel)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         over.CancelAfter(deadline);
         var flood = new TaskCompletionSource();
+        var done = new TaskCompletionSource();
         // Take the streams and the pid first, because GoneAsync disposes of the process when it exits.
         var stdin = process.StandardInput.BaseStream;
         var output = ReadOutputAsync(process.StandardOutput.BaseStream, maxBytes, flood);
-        var errors = ReadOutputAsync(process.StandardError.BaseStream, maxBytes, flood);
+        var errors = ReadOutputAsync(process.StandardError.BaseStream, maxBytes, flood, isDone is null ? null : NoteErrors);
         var group = process.Id;
         var gone = GoneAsync(process, output, errors);
 
@@ -122,6 +128,8 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
         if (!await WriteInputAsync(stdin, input())) (end, why) = (FenceProgramOutcome.NotStarted, "it was held back");
         try
         {
+            if (why is null && await Task.WhenAny(gone, flood.Task, done.Task).WaitAsync(over.Token) == done.Task)
+                over.CancelAfter(LogoutTime);
             if (why is null && await Task.WhenAny(gone, flood.Task).WaitAsync(over.Token) != gone)
                 (end, why) = (FenceProgramOutcome.Flooded, $"it printed more than {maxBytes} bytes");
         }
@@ -137,6 +145,11 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
         return why is not null ? new(end, -1, outputText, errorText, why, gone)
             : code > 128 ? new(end, code, outputText, errorText, $"ended by signal {code - 128}", gone)
             : new(FenceProgramOutcome.Exited, code, outputText, errorText, "", gone);
+
+        void NoteErrors(string text)
+        {
+            if (isDone!(text)) done.TrySetResult();
+        }
     }
 
     /// <summary>The exit code, when the process has ended and nothing holds its pipes any more.</summary>
@@ -167,7 +180,7 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
     }
 
     /// <summary>Reads a stream to its end, up to the limit. Beyond that it signals the caller, which kills the program.</summary>
-    private static async Task<string> ReadOutputAsync(Stream stream, int maxBytes, TaskCompletionSource flood)
+    private static async Task<string> ReadOutputAsync(Stream stream, int maxBytes, TaskCompletionSource flood, Action<string>? note = null)
     {
         var (kept, buffer) = (new MemoryStream(), new byte[4096]);
         int read;
@@ -175,6 +188,7 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
         {
             if (kept.Length + read > maxBytes) flood.TrySetResult();
             else kept.Write(buffer, 0, read);
+            note?.Invoke(Encoding.UTF8.GetString(kept.ToArray()));
         }
         return Encoding.UTF8.GetString(kept.ToArray());
     }

@@ -17,7 +17,10 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
     /// <summary>The completion code with which some BMCs answer a command for the state that they are in.</summary>
     private const string NotInPresentState = "rsp=0xd5";
 
-    private readonly IpmiTool _tool = new(options, address, password);
+    /// <summary>ipmitool logs this for a command that the BMC has carried out.</summary>
+    private const string Answer = "RAW RSP";
+
+    private readonly IpmiTool _tool = new(options, address, password, time);
     private readonly FenceDeviceGate _sessions = new();
     private readonly PasswordHint _hint = new([password]);
     private volatile HostHardware? _host;
@@ -39,7 +42,7 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
     public async Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel)
     {
         var began = Stopwatch.GetTimestamp();
-        // ipmitool goes on after a command that fails, and exits with the result of the last one.
+        // ipmitool goes on after a command that fails, and Get System GUID is optional.
         var run = await AskAsync(options.ChecksGuid ? GetGuid + GetStatus : GetStatus, patience, cancel);
         var roundTrip = Stopwatch.GetElapsedTime(began);
         var reading = ReadingOf(run);
@@ -85,10 +88,15 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
         select digits.Length % 2 == 0 && digits.All(char.IsAsciiHexDigit) ? Convert.FromHexString(digits) : [],
     ];
 
+    private static bool ChassisSays(FenceProgramRun run, string text) =>
+        IpmiTool.OfChassisCommand(run.Errors).Contains(text, StringComparison.Ordinal);
+
     private PowerReading ReadingOf(FenceProgramRun run)
     {
-        if (run is not { End: FenceProgramOutcome.Exited, ExitCode: 0 }) return PowerReading.Unknown($"{Name}: {_tool.WhyFailed(run)}");
-        if (Answers(run) is not [.., { Length: 3 or 4 } status]) return PowerReading.Unknown($"{Name}: its answer is no chassis status");
+        if (!ChassisSays(run, Answer)) return PowerReading.Unknown($"{Name}: {_tool.WhyFailed(run)}");
+        // An empty status prints no bytes, so the last ones could be those of the GUID command.
+        if (Answers(run) is not [.., { Length: 3 or 4 } status] || !ChassisSays(run, $"{Answer} ({status.Length} bytes)"))
+            return PowerReading.Unknown($"{Name}: its answer is no chassis status");
         var isOn = (status[0] & 1) == 1;
         return new(isOn ? Power.On : Power.Off, Name, $"{Name}: the power is {(isOn ? "on" : "off")}");
     }
@@ -104,7 +112,7 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
     {
         var sessionTimeout = Timeout(timeout);
         var run = await _sessions.SwitchAsync(sessionTimeout, limit => _tool.RunAsync(command, sessionTimeout, limit), cancel);
-        var isAnswered = run.End == FenceProgramOutcome.Exited && (run.ExitCode == 0 || IpmiTool.Says(run, NotInPresentState));
+        var isAnswered = ChassisSays(run, Answer) || ChassisSays(run, NotInPresentState);
         if (isAnswered) return new(SwitchResult.Answered, $"{Name}: the BMC has answered the command");
         return new(
             run.End == FenceProgramOutcome.NotStarted ? SwitchResult.NotSent : SwitchResult.Unanswered, $"{Name}: {_tool.WhyFailed(run)}");

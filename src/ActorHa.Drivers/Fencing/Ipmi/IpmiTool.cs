@@ -8,11 +8,13 @@ namespace ActorHa.Drivers.Fencing.Ipmi;
 /// Runs ipmitool against one BMC. Each run is one IPMI 2.0 session, and reads its commands from standard input. ipmitool repeats lost
 /// datagrams by itself. The caller runs one at a time, because a BMC has room for only a few sessions.
 /// </summary>
-internal sealed class IpmiTool(IpmiOptions options, string address, string password)
+internal sealed class IpmiTool(IpmiOptions options, string address, string password, TimeProvider time)
 {
     private const int MaxOutput = 64 * 1024;
 
     private static readonly Lazy<string?> Home = new(MakeHome);
+
+    private readonly LoginPause _pause = new(time);
 
     /// <summary>
     /// A suite is always named: otherwise ipmitool asks the BMC for its suites, and waits 10 s for one that ignores the question
@@ -22,20 +24,31 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
 
     private bool _hasLoggedIn;
 
+    /// <summary>The last run in which the BMC has refused the user or the password. During the pause it stands for every run.</summary>
+    private FenceProgramRun? _refused;
+
     /// <summary>Runs commands, with the other cipher suite too if the BMC refuses the first.</summary>
     /// <param name="commands">Gives their lines when the process waits for them; null = send none.</param>
     /// <param name="timeout">For all of it.</param>
     /// <param name="cancel">Kills the process.</param>
     internal async Task<FenceProgramRun> RunAsync(Func<string?> commands, TimeSpan timeout, CancellationToken cancel)
     {
+        if (_pause.Lasts) return _refused!;
         var began = Stopwatch.GetTimestamp();
         var run = await OnceAsync();
-        return options.Cipher is null && RefusesCipher(run) ? await OnceAsync() : run;
+        if (options.Cipher is null && RefusesCipher(run)) run = await OnceAsync();
+        if (Says(run, "RAW REQ")) _pause.NoteSuccess();
+        else if (RefusesPassword(run) || RefusesUser(run))
+        {
+            _refused = run;
+            _pause.NoteRefusal();
+        }
+        return run;
 
         async Task<FenceProgramRun> OnceAsync()
         {
             var left = timeout - Stopwatch.GetElapsedTime(began);
-            var once = await FenceProgramRun.RunAsync(options.Program, commands, left, MaxOutput, cancel, Complete);
+            var once = await FenceProgramRun.RunAsync(options.Program, commands, left, MaxOutput, cancel, Complete, IsDone);
             _hasLoggedIn |= Says(once, "RAW REQ");
             // Some BMCs offer a suite that they then cannot use (ipmitool issue 363), so any failure counts until one has worked.
             var isInDoubt = RefusesCipher(once) || !_hasLoggedIn;
@@ -48,9 +61,8 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
     internal string WhyFailed(FenceProgramRun run)
     {
         if (run.End is FenceProgramOutcome.NotStarted or FenceProgramOutcome.Flooded) return run.Why;
-        if (Says(run, "RAKP 2 HMAC is invalid", "invalid integrity check value"))
-            return $"the BMC refuses the password of {options.User}";
-        if (Says(run, "unauthorized name")) return $"the BMC does not know the user {options.User}, or has disabled it for IPMI over LAN";
+        if (RefusesPassword(run)) return $"the BMC refuses the password of {options.User}, {_pause.Note}";
+        if (RefusesUser(run)) return $"the BMC does not know the user {options.User}, or has disabled it for IPMI over LAN";
         if (Says(run, "insufficient resources")) return "the BMC has no free session: close its other IPMI sessions, or wait a minute";
         if (Says(run, "role", "Set Session Privilege Level", "rsp=0xd4"))
             return $"the BMC does not give {options.User} the privilege {options.Privilege}";
@@ -60,6 +72,23 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
             return "the BMC does not answer: it has no power or no network, or IPMI over LAN is turned off";
         return PlainText.Short($"ipmitool says: {run.Errors.TrimEnd().Split('\n')[^1]}");
     }
+
+    /// <summary>
+    /// What ipmitool has logged from the chassis command on, which is the last of each run; empty if it has not got so far. The exit code
+    /// says less: it is 1 if any command has failed (<c>ipmi_exec_main</c>), and there is none after an unanswered logout.
+    /// </summary>
+    internal static string OfChassisCommand(string errors) =>
+        errors.IndexOf("netfn=0x0 ", StringComparison.Ordinal) is >= 0 and var at ? errors[at..] : "";
+
+    private static bool IsDone(string errors)
+    {
+        var log = OfChassisCommand(errors);
+        return log.Contains("RAW RSP", StringComparison.Ordinal) || log.Contains("rsp=0x", StringComparison.Ordinal);
+    }
+
+    private static bool RefusesPassword(FenceProgramRun run) => Says(run, "RAKP 2 HMAC is invalid", "invalid integrity check value");
+
+    private static bool RefusesUser(FenceProgramRun run) => Says(run, "unauthorized name");
 
     internal static bool Says(FenceProgramRun run, params string[] texts) =>
         texts.Any(text => run.Errors.Contains(text, StringComparison.Ordinal));
@@ -97,6 +126,9 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
             "-v", "-I", "lanplus", "-H", address, "-p", $"{options.Port}", "-U", options.User, "-E",
             "-L", options.Privilege.ToUpperInvariant(), "-C", $"{_cipher}", "exec", "/dev/stdin",
         ];
+        // Without line buffering, the answer would be lost if ipmitool is killed during its logout.
+        start.ArgumentList.Insert(start.ArgumentList.Count - 1, "/usr/bin/stdbuf");
+        start.ArgumentList.Insert(start.ArgumentList.Count - 1, "-oL");
         Array.ForEach(words, start.ArgumentList.Add);
         start.Environment["IPMI_PASSWORD"] = password;
         if (Home.Value is { } home) start.Environment["HOME"] = home;

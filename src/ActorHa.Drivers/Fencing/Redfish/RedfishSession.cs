@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using ActorHa.Core;
 using ActorHa.Drivers.Fencing.Http;
 
 namespace ActorHa.Drivers.Fencing.Redfish;
@@ -12,22 +11,15 @@ internal sealed class RedfishSession : IAsyncDisposable
 {
     public const string Root = "/redfish/v1/", Link = "@odata.id";
 
-    /// <summary>
-    /// The pauses after refused logins. OpenBMC locks an account, for all members, after five failures in 15 minutes. The first pause is
-    /// short, because a starting BMC refuses everybody. A corrected password creates a new session object, which does not wait.
-    /// </summary>
-    private static readonly TimeSpan[] Pauses = [TimeSpan.FromSeconds(20), TimeSpan.FromMinutes(15)];
-
     private readonly JsonEndpoint _endpoint;
-    private readonly TimeProvider _time;
+    private readonly LoginPause _pause;
     private readonly (string Name, string Password) _user;
     private Action<HttpRequestHeaders>? _login;
     private string? _path;
-    private (long At, int Count) _refused;
 
     public RedfishSession(IReadOnlyDictionary<string, string> options, string password, TimeProvider time)
     {
-        (_user, _time) = ((JsonEndpoint.Option(options, "user"), password), time);
+        (_user, _pause) = ((JsonEndpoint.Option(options, "user"), password), new(time));
         Address = JsonEndpoint.AddressOf("https", options);
         _endpoint = new(Address, options);
     }
@@ -49,7 +41,7 @@ internal sealed class RedfishSession : IAsyncDisposable
         await LoginAsync(cancel);
         var answer = await _endpoint.SendAsync(method, path, body, cancel, _login);
         if (answer.Status == HttpStatusCode.Unauthorized || IsForbidden(method, answer)) throw Refused(answer);
-        _refused = default;
+        _pause.NoteSuccess();
         return answer;
     }
 
@@ -100,9 +92,7 @@ internal sealed class RedfishSession : IAsyncDisposable
     {
         // The old session may only seem to have ended, and a BMC has few.
         await LogoutAsync(cancel);
-        var pause = _refused.Count == 0 ? TimeSpan.Zero : Pauses[Math.Min(_refused.Count, Pauses.Length) - 1];
-        if (_refused.Count > 0 && _time.GetElapsedTime(_refused.At) < pause)
-            throw new FenceDeviceException($"it has refused the user {_user.Name} or the password, which is tried every {Spans.Of(pause)}");
+        if (_pause.Lasts) throw new FenceDeviceException($"it has refused the user {_user.Name} or the password, {_pause.Note}");
         var root = await _endpoint.SendAsync(HttpMethod.Get, Root, null, cancel);
         if (root.Body.At("Links", "Sessions", Link).Text() is { } sessions)
         {
@@ -122,7 +112,8 @@ internal sealed class RedfishSession : IAsyncDisposable
 
     private FenceDeviceException Refused(JsonAnswer answer)
     {
-        (_refused, _login, _path) = ((_time.GetTimestamp(), _refused.Count + 1), null, null);
+        _pause.NoteRefusal();
+        (_login, _path) = (null, null);
         return new($"it refuses the user {_user.Name} or the password ({Why(answer)})");
     }
 }
