@@ -19,6 +19,11 @@ public interface IFenceDevice : IAsyncDisposable
     {
     }
 
+    /// <summary>Gives the other members' UUIDs, none of which may be behind the plug. It is called with <see cref="Expect"/>.</summary>
+    void Exclude(IReadOnlyList<string> uuids)
+    {
+    }
+
     /// <summary>Reads the power state. Each call sends a new request, and responses to earlier requests are discarded.</summary>
     Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel);
 
@@ -89,6 +94,9 @@ public sealed record ProtectionCheck(bool Ready, string Detail, TimeSpan RoundTr
 
     /// <summary>The device has shown the host's own UUID, serial number or network address, so the plug cannot be another host's.</summary>
     public bool IdentifiesHost { get; init; }
+
+    /// <summary>The device's GUID if it is no member's UUID. The plug then counts only after a drill.</summary>
+    public string? ForeignGuid { get; init; }
 
     /// <summary>A setting that should be changed although fencing works, with its remedy; null = none.</summary>
     public string? Warning { get; init; }

@@ -29,6 +29,9 @@ public sealed class FencePlugs(FenceDeviceFactory make) : IAsyncDisposable
     /// <summary>This member.</summary>
     public MemberName Self { get; init; }
 
+    /// <summary>This member's machine.</summary>
+    public HostHardware? Hardware { get; init; }
+
     /// <summary>Whether this member uses the devices at all.</summary>
     public bool AreUsed => Volatile.Read(ref _state).Config.MayFence(Self);
 
@@ -142,7 +145,7 @@ public sealed class FencePlugs(FenceDeviceFactory make) : IAsyncDisposable
         {
             _checkLock.Release();
         }
-        return Summarize(checks, armed, fingerprint, now);
+        return Summarize(checks, armed, fingerprint, now) with { ForeignGuids = ForeignGuidsOf(checks) };
     }
 
     /// <inheritdoc/>
@@ -157,6 +160,11 @@ public sealed class FencePlugs(FenceDeviceFactory make) : IAsyncDisposable
         if (readings.All(reading => reading.Power == first)) return first;
         return readings.Any(reading => reading.Power == Power.On) ? Power.On : Power.Unknown;
     }
+
+    private static ImmutableSortedDictionary<int, string> ForeignGuidsOf(List<ProtectionCheck[]> checks) => checks
+        .Select((plugs, level) => KeyValuePair.Create(level, string.Join(" + ", plugs.Select(c => c.ForeignGuid).OfType<string>())))
+        .Where(level => level.Value.Length > 0)
+        .ToImmutableSortedDictionary();
 
     private static Protection Summarize(List<ProtectionCheck[]> checks, bool armed, string fingerprint, Instant now)
     {
@@ -183,7 +191,12 @@ public sealed class FencePlugs(FenceDeviceFactory make) : IAsyncDisposable
         foreach (var (host, levels) in _levels)
         {
             var hardware = HardwareRules.Distinguishing(s, host);
-            foreach (var device in levels.SelectMany(level => level)) device.Expect(hardware, s.Host(host).Joined);
+            var others = HardwareRules.UuidsOfOthers(s, host, Hardware);
+            foreach (var device in levels.SelectMany(level => level))
+            {
+                device.Exclude(others);
+                device.Expect(hardware, s.Host(host).Joined);
+            }
         }
     }
 

@@ -14,7 +14,7 @@ public sealed class FencingModule : IAsyncDisposable
     /// <summary>Registers the module.</summary>
     public FencingModule(AgentContext agent)
     {
-        Plugs = new FencePlugs(agent.Parts.MakeDevice) { Self = agent.Who.Name };
+        Plugs = new FencePlugs(agent.Parts.MakeDevice) { Self = agent.Who.Name, Hardware = agent.Who.Hardware };
         Traps = new ChassisTraps(TimeProvider.System, agent.Logs.CreateLogger("traps"));
         if (agent.Settings.Traps is { } listen) agent.Jobs.Add("chassis traps", stop => Traps.RunAsync(listen, stop));
         if (agent.Who.IsHost) WatchSleep(agent);

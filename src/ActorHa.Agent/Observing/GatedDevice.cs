@@ -12,6 +12,8 @@ internal sealed class GatedDevice(IFenceDevice inner, ActionGate gate) : IFenceD
 
     public void Expect(HostHardware? hardware, Incarnation boot) => inner.Expect(hardware, boot);
 
+    public void Exclude(IReadOnlyList<string> uuids) => inner.Exclude(uuids);
+
     public Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel) => inner.ReadAsync(patience, cancel);
 
     public SwitchStamp? Stamp() => inner.Stamp();

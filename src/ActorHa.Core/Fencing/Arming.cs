@@ -17,7 +17,10 @@ public static class Arming
     /// <summary>Why a fence level must not be used; null if it may. A new drill of it goes ahead.</summary>
     public static string? WhyDisarmed(ClusterState s, MemberName host, int level)
     {
-        if (LastDrill(s, host, level) is not { HasCut: false } || s.Host(host).IsBeingCutInDrill) return null;
+        if (LastDrill(s, host, level) is not { HasCut: false } last || s.Host(host).IsBeingCutInDrill) return null;
+        if (last.ForeignGuid is not null)
+            return $"its fence level {level + 1} counts only after a drill, because its BMC's GUID is not the host's UUID: "
+                + $"make sure that the address is no other machine's, and run actorha fence drill {host}";
         return $"its fence level {level + 1} is disarmed, because a drill has shown that its plug may be another machine's: "
             + $"correct the plug, and run actorha fence drill {host}";
     }

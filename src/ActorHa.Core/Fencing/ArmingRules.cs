@@ -39,19 +39,25 @@ internal static class ArmingRules
         var isNewer = h.ArmingChanged == 0 || check.At > v.Learned.Of(h.ArmingChanged, v.Now);
         if (!isNewer) return null;
 
-        var isToArm = check.Ready && h.Armed != check.Fingerprint;
-        var mayArm = v.IsHost || !OnlyHostsArm(s);
+        Event[] guids = [.. ForeignGuids.News(s, host, check)];
+        var hasNewGuid = ForeignGuids.HasUnrecorded(s, host, check);
+        var isToArm = check.Ready && (h.Armed != check.Fingerprint || guids.Length > 0);
+        var mayArm = (v.IsHost || !OnlyHostsArm(s)) && s.AllRead(guids);
         if (isToArm && mayArm)
             return Decision.Record(
-                "arm", $"fencing of {host} is armed: {check.Detail}", new FencingArmed(host, check.Fingerprint, check.Detail));
+                "arm",
+                $"fencing of {host} {(hasNewGuid ? "awaits a drill" : "is armed")}: {check.Detail}",
+                [new FencingArmed(host, check.Fingerprint, check.Detail), .. guids]);
 
-        if (check.Wrong && h.Armed.Length > 0)
+        if ((check.Wrong || hasNewGuid) && h.Armed.Length > 0)
             return Decision.Record("disarm", $"fencing of {host} is off: {check.Detail}", new FencingDisarmed(host, check.Detail));
         return null;
     }
 
     private static string? WhyUnprotected(ClusterState s, View v, in ConfiguredHost configured, Protection? check)
     {
+        if (check is { ForeignGuids.IsEmpty: false } && !s.AllRead(new ForeignGuidFound(configured.Host, "", null)))
+            return $"{check.Detail}; until all members run 0.6.0, that also needs check-guid = no";
         var awaitsHost = OnlyHostsArm(s) && configured.State.Armed != configured.Fingerprint;
         if (check is { Wrong: false } && awaitsHost) return WhyNoHostArms(v, check);
         if (check is { Ready: false }) return check.Detail;

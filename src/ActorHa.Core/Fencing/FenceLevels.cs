@@ -6,7 +6,12 @@ namespace ActorHa.Core;
 /// <param name="Plugs">The level's plugs. Other plugs are another level.</param>
 /// <param name="Macs">The host's network addresses then. A drill says nothing good about another machine.</param>
 /// <param name="HasCut">True if the level has cut this host's power; false if its plugs may be another machine's.</param>
-public sealed record DrilledLevel(string Plugs, ImmutableArray<string> Macs, bool HasCut);
+public sealed record DrilledLevel(string Plugs, ImmutableArray<string> Macs, bool HasCut)
+{
+    /// <summary>The GUID of its BMC, if that is not the host's UUID. The drill counts for this GUID alone.</summary>
+    [Since("0.6.0")]
+    public string? ForeignGuid { get; init; }
+}
 
 /// <summary>See <see cref="DrilledLevel"/>.</summary>
 [Since("0.6.0")]
@@ -15,7 +20,10 @@ public sealed record FenceLevelDrilled(MemberName Host, string Plugs, bool HasCu
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.With(Host, h => h with
     {
-        DrilledLevels = h.DrilledLevels.RemoveAll(level => level.Plugs == Plugs).Add(new(Plugs, h.Macs, HasCut)),
+        DrilledLevels = h.DrilledLevels.RemoveAll(level => level.Plugs == Plugs).Add(new(Plugs, h.Macs, HasCut)
+        {
+            ForeignGuid = h.DrilledLevels.FirstOrDefault(level => level.Plugs == Plugs)?.ForeignGuid,
+        }),
     });
 }
 

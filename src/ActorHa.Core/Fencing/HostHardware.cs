@@ -50,6 +50,16 @@ public static class HardwareRules
         };
     }
 
+    /// <summary>The UUIDs that other members have, and this host has not.</summary>
+    /// <param name="s">The state.</param>
+    /// <param name="host">The host.</param>
+    /// <param name="asker">The machine of the member that asks. The journal does not have a witness's.</param>
+    public static IReadOnlyList<string> UuidsOfOthers(ClusterState s, MemberName host, HostHardware? asker = null)
+    {
+        var uuids = s.Config.Hosts.Keys.Select(other => s.Host(other).Hardware).Append(asker).Select(machine => machine?.Uuid ?? "");
+        return [.. uuids.Where(uuid => uuid.Length > 0 && uuid != s.Host(host).Hardware?.Uuid)];
+    }
+
     /// <summary>A host describes its machine whenever that differs from the journal, and so before it is admitted.</summary>
     internal static Decision? Report(ClusterState s, View v, Refusals no)
     {

@@ -31,6 +31,7 @@ public static class FenceProbe
             var config = s.Config.Devices[plug.Device];
             await using var device = registry.Make(plug.Device, config, plug.Plug);
             device.Expect(hardware, s.Host(host).Joined);
+            device.Exclude(HardwareRules.UuidsOfOthers(s, host));
             var passwords = DeviceSecrets.Of(plug.Device, config).Select(name => secrets.GetValueOrDefault(name)?.RevealText() ?? "");
             var steps = await StepsAsync(device, macs, passwords, s.Config.Timers.DevicePatience, cancel);
             plugs.Add(new(plug.Device, config.Driver, config.Options, plug.Plug, steps));

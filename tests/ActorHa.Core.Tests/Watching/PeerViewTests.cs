@@ -14,6 +14,7 @@ public sealed class PeerViewTests
         HearsUs = new Instant(2),
         Direct = true,
         Power = Power.On,
+        IsPowerOld = true,
         ConfigNumber = 3,
         AnsweredAt = new Instant(4),
         JournalPosition = 5,

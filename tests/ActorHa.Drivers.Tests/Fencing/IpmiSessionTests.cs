@@ -70,6 +70,23 @@ public sealed class IpmiSessionTests
         Assert.Equal(Power.Off, (await driver.ReadAsync(Generous, default)).Power);
     }
 
+    [NeedsTheory("ipmitool", root: true)]
+    [InlineData("nobody")]
+    [InlineData("host")]
+    [InlineData("witness")]
+    public async Task The_rules_learn_whose_guid_a_bmc_has(string owner)
+    {
+        var (guid, other) = (new Guid("another machine."u8), new MemberName("rainbowdash"));
+        using var bmc = new ScriptedBmc { GuidAnswer = [0, .. guid.ToByteArray()] };
+        var s = Site(bmc, isProven: false).With(other, h => h with { Hardware = MachineOf("host") });
+        await using var plugs = new FencePlugs((_, _, _) => Driver(bmc)) { Hardware = MachineOf("witness") };
+        plugs.UpdateState(s with { Config = s.Config with { Hosts = s.Config.Hosts.Add(other, new(1024, [])) } });
+        var check = await plugs.CheckAsync(Host, plugs.Fingerprint(Host)!, alive: true, Generous, Now, default);
+        Assert.Equal((owner != "nobody", owner == "nobody"), (check.Wrong, check.ForeignGuids.ContainsKey(0)));
+
+        HostHardware MachineOf(string member) => new(member == owner ? $"{guid}" : "", "", false);
+    }
+
     private static ClusterState Site(ScriptedBmc bmc, bool isProven)
     {
         var config = ClusterConfig.None with

@@ -44,11 +44,17 @@ public sealed class IpmiTests
     }
 
     [NeedsFact(IpmiWorld.Programs, root: true)]
-    public async Task The_bmc_of_another_machine_is_wrong_unless_the_check_is_off()
+    public async Task Another_guid_is_reported_and_another_members_is_wrong_unless_the_check_is_off()
     {
-        await using var world = new IpmiWorld(Generous, [.. "another machine."u8]);
-        Assert.True(await CheckAsync(Bmc(world)) is { Ready: false, Wrong: true });
-        Assert.True(await CheckAsync(Bmc(world, options => options with { ChecksGuid = false })) is { Ready: true, Shown: Power.On });
+        var guid = new Guid("another machine."u8);
+        await using var world = new IpmiWorld(Generous, guid.ToByteArray());
+        var (checking, trusting) = (Bmc(world), Bmc(world, options => options with { ChecksGuid = false }));
+        var check = await CheckAsync(checking);
+        Assert.Equal((false, false, $"{guid}"), (check.Wrong, check.IdentifiesHost, check.ForeignGuid));
+        checking.Exclude([$"{guid}"]);
+        trusting.Exclude([$"{guid}"]);
+        Assert.True(await CheckAsync(checking) is { Ready: false, Wrong: true });
+        Assert.True(await CheckAsync(trusting) is { Ready: true, Shown: Power.On, ForeignGuid: null });
     }
 
     [NeedsFact(IpmiWorld.Programs, root: true)]

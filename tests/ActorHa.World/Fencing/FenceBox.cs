@@ -85,6 +85,13 @@ internal sealed class FenceBox(WorldModel world, SimMember member, SimMember tar
             RoundTrip = isReady ? world.FenceLevels[found.IndexOf(true)].SlowAgent : null,
             IdentifyingLevels = [.. Enumerable.Range(0, found.Count).Where(i => found[i] == true && !world.FenceLevels[i].Kind.IsOutlet())],
         };
+        if (world.FenceLevels is [{ ForeignGuid: { } guid }] && found[0] is not null)
+            protection = protection with
+            {
+                Detail = $"its BMC has the GUID {guid}",
+                IdentifyingLevels = [],
+                ForeignGuids = protection.ForeignGuids.Add(0, guid),
+            };
         member.PostLater(found.Contains(null) ? SimFenceLevel.Patience : TimeSpan.Zero, this, new ProtectionChecked(protection));
 
         static string Describe(bool? isOwn) => isOwn switch

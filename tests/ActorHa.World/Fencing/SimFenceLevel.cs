@@ -82,6 +82,9 @@ public sealed class SimFenceLevel(WorldModel world)
     /// <summary>The first two slots are wired the wrong way round.</summary>
     public bool Swapped { get; set; }
 
+    /// <summary>The GUID that its BMCs have instead of their hosts' UUIDs; null = they have those.</summary>
+    public string? ForeignGuid { get; set; }
+
     /// <summary>Address of a machine's network interface.</summary>
     public string Mac(SimMachine machine) => $"02:00:00:00:0{machine.Hardware}:0{machine.Slot}";
 

@@ -16,6 +16,7 @@ internal static class SiteStories
             case "history": w.Member.Copy.Fails = w.Is(2, "fails", "works"); break;
             case "recover": world.Recovery.Recover(w.Member, w.Count > 2 ? (int)w.Member.SeenIn(world.Journal.Line) : null); break;
             case "recover-beside-witness": world.Recovery.Recover(w.Member, confirmsWitness: false); break;
+            case "bmc-guid": world.FenceLevels[0].ForeignGuid = w[1]; break;
             case "swap-outlets": world.FenceLevels[^1].Swapped = true; break;
             case "drill-level":
                 VmName? guest = w.Count > 4 ? new VmName(w[4]) : null;

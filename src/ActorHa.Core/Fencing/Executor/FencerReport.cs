@@ -42,6 +42,9 @@ public sealed record Protection(bool Ready, bool Wrong, string Fingerprint, stri
     /// <summary>The fence levels of which that is true.</summary>
     public ImmutableArray<int> IdentifyingLevels { get; init; } = [];
 
+    /// <summary>By fence level, the GUID of a BMC that is no member's UUID.</summary>
+    public ImmutableSortedDictionary<int, string> ForeignGuids { get; init; } = ImmutableSortedDictionary<int, string>.Empty;
+
     /// <summary>When the last successful check was made.</summary>
     public Instant? ReadyAt { get; init; }
 }

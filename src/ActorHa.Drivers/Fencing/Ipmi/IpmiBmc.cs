@@ -24,10 +24,13 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
     private readonly FenceDeviceGate _sessions = new();
     private readonly PasswordHint _hint = new([password]);
     private volatile HostHardware? _host;
+    private volatile IReadOnlyList<string> _others = [];
 
     public string Name => $"ipmi {address}";
 
     public void Expect(HostHardware? hardware, Incarnation boot) => _host = hardware;
+
+    public void Exclude(IReadOnlyList<string> uuids) => _others = uuids;
 
     public async Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel) =>
         ReadingOf(await AskAsync(GetStatus, patience, cancel));
@@ -49,20 +52,22 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
         if (reading.Power == Power.Unknown) return _hint.AddTo(new(false, reading.Detail, roundTrip));
         if (_host is not { } host) return new(false, $"{reading.Detail}; the host has not described its hardware yet", roundTrip);
 
-        var guid = Answers(run).Find(answer => answer.Length == 16);
-        var isOwn = guid is null ? null : IsGuidOf(guid, host);
-        if (isOwn == false)
-        {
-            var why = $"{Name}: its system GUID is {new Guid(guid!)}, but the host's UUID is {host.Uuid}. Correct the plug; "
-                + "if it is that host's BMC after all, set check-guid = no";
-            return new(false, why, roundTrip, Wrong: true);
-        }
+        var guid = Answers(run).Find(answer => answer.Length == 16) ?? new byte[16];
+        if (_others.Any(other => IsGuidOf(guid, other) == true))
+            return new(false, $"{Name}: its system GUID {new Guid(guid)} is another member's: correct the plug", roundTrip, Wrong: true);
 
-        var evidence = isOwn == true ? "the BMC has the host's UUID" : "no GUID shows that it is this host's BMC: prove it with a drill";
+        var isOwn = IsGuidOf(guid, host.Uuid);
+        var evidence = isOwn switch
+        {
+            true => "the BMC has the host's UUID",
+            false => $"its system GUID is {new Guid(guid)}, but the host's UUID is {host.Uuid}, so it counts only by a drill",
+            null => "no GUID shows that it is this host's BMC: prove it with a drill",
+        };
         return new(reading.Power == Power.On, $"{reading.Detail}; {evidence}", roundTrip)
         {
             Shown = reading.Power,
             IdentifiesHost = isOwn == true,
+            ForeignGuid = isOwn == false ? $"{new Guid(guid)}" : null,
         };
     }
 
@@ -73,9 +78,9 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     /// <summary>Null if either has only a placeholder. BMCs use the byte order of SMBIOS, of RFC 4122, or of IPMI itself.</summary>
-    private static bool? IsGuidOf(byte[] guid, HostHardware host)
+    private static bool? IsGuidOf(byte[] guid, string machine)
     {
-        if (guid.Distinct().Count() == 1 || !Guid.TryParse(host.Uuid, out var uuid)) return null;
+        if (guid.Distinct().Count() == 1 || !Guid.TryParse(machine, out var uuid)) return null;
         Guid[] readings = [new(guid), new(guid, bigEndian: true), new([.. Enumerable.Reverse(guid)], bigEndian: true)];
         return readings.Contains(uuid);
     }

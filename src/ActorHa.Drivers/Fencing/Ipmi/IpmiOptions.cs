@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Fencing.Ipmi;
 /// <param name="Privilege">The privilege of its sessions.</param>
 /// <param name="Cipher">The cipher suite; null = 17 or 3, whichever the BMC takes.</param>
 /// <param name="Timeout">For one session.</param>
-/// <param name="ChecksGuid">A BMC whose system GUID is not its host's UUID is another machine's.</param>
+/// <param name="ChecksGuid">Whether a BMC's system GUID is compared with its host's UUID.</param>
 internal sealed record IpmiOptions(int Port, string User, string Privilege, int? Cipher, TimeSpan Timeout, bool ChecksGuid)
 {
     /// <summary>The path of ipmitool.</summary>

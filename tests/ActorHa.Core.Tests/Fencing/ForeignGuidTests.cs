@@ -1,0 +1,53 @@
+using static ActorHa.Core.Tests.Cast;
+
+namespace ActorHa.Core.Tests;
+
+/// <summary>rainbowdash checks the BMC of applejack, whose fencing was armed.</summary>
+public sealed class ForeignGuidTests
+{
+    private readonly Case _site = Case.TheSite();
+
+    [Fact]
+    public void A_drill_arms_a_bmc_only_for_the_guid_that_it_had()
+    {
+        Assert.False(IsArmedAfter("first"));
+        _site.And(FenceLevels.Result(_site.State, A, 0, hasCut: false));
+        Assert.False(IsArmedAfter("first"));
+        _site.And(FenceLevels.Result(_site.State, A, 0, hasCut: true));
+        Assert.True(IsArmedAfter("first"));
+        Assert.False(IsArmedAfter("second"));
+    }
+
+    [Fact]
+    public void A_bmc_that_has_its_hosts_uuid_again_needs_no_drill()
+    {
+        Assert.False(IsArmedAfter("first"));
+        Assert.True(IsArmedAfter(null));
+    }
+
+    [Fact]
+    public void Another_machine_that_is_off_disarms_too() => Assert.False(IsArmedAfter("first", isReady: false));
+
+    [Fact]
+    public void Beside_a_member_of_0_5_0_it_disarms_the_host()
+    {
+        Check("first", isReady: true);
+        var older = AgentRun.Of(new Version(0, 5, 0), "older");
+        var s = _site.State with { Needs = older.Version, Agents = _site.State.Agents.SetItem(W, older) };
+        Assert.IsType<FencingDisarmed>(Assert.Single(ClusterDecider.Decide(s, _site.View).Next!.Events));
+    }
+
+    private bool IsArmedAfter(string? guid, bool isReady = true)
+    {
+        Check(guid, isReady);
+        _site.Settle();
+        return Arming.WhyNot(_site.State, A).Length == 0;
+    }
+
+    private void Check(string? guid, bool isReady)
+    {
+        var check = new Protection(isReady, false, Arming.Fingerprint(_site.State, A), "", _site.Later(0.1).View.Now);
+        check = guid is null ? check with { IdentifyingLevels = [0] } : check with { ForeignGuids = check.ForeignGuids.Add(0, guid) };
+        _site.Sees(v => v with { Protections = v.Protections.SetItem(A, check) });
+    }
+}
