@@ -32,6 +32,9 @@ public sealed class AgentClient(string socket, TimeSpan requestTimeout)
     /// <summary>How answers are read.</summary>
     public JsonSerializerOptions Json { get; init; } = CliJson.Default;
 
+    /// <summary>Waits for an agent that is starting; null if requests are to fail at once.</summary>
+    public AgentStartWait? StartWait { get; init; }
+
     /// <summary>Sends a query.</summary>
     /// <exception cref="NoAnswerException">No usable answer in time.</exception>
     /// <exception cref="BadRequestException">The agent does not understand.</exception>
@@ -51,18 +54,14 @@ public sealed class AgentClient(string socket, TimeSpan requestTimeout)
     /// <exception cref="NoAnswerException">No usable answer in time.</exception>
     /// <exception cref="BadRequestException">The host has refused or failed.</exception>
     public Task<TAnswer> RequestAsync<TRequest, TAnswer>(string path, TRequest request, TimeSpan timeout, CancellationToken cancel) =>
-        new AgentClient(socket, timeout)
+        new AgentClient(socket, timeout) { StartWait = StartWait }
             .AskAsync<TAnswer>("POST", path, JsonSerializer.SerializeToUtf8Bytes(request, Json.For<TRequest>()), "", cancel);
 
     private async Task<T> AskAsync<T>(string method, string path, byte[]? json, string outcomeHint, CancellationToken cancel)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        deadline.CancelAfter(requestTimeout);
         try
         {
-            using var connection = await ConnectAsync(deadline.Token);
-            var (status, body) =
-                await AgentHttpExchange.AskAsync(connection, method, new Uri(Agent, path).PathAndQuery, json, deadline.Token);
+            var (status, body) = await ExchangeWhenStartedAsync(method, path, json, cancel);
             if (status is >= 200 and < 300)
                 return JsonSerializer.Deserialize(body.Span, Json.For<T>()) ?? throw new JsonException("null");
             var text = Terminal.Plain(Problem(status, body));
@@ -81,6 +80,35 @@ public sealed class AgentClient(string socket, TimeSpan requestTimeout)
         {
             throw new NoAnswerException($"the agent's answer cannot be read (another version?): {e.Message}{outcomeHint}", e);
         }
+    }
+
+    /// <summary>Sends a request again only if the agent has not received it, or has answered that it did nothing.</summary>
+    private async Task<(int Status, ReadOnlyMemory<byte> Body)> ExchangeWhenStartedAsync(
+        string method, string path, byte[]? json, CancellationToken cancel)
+    {
+        while (StartWait is { HasTimeLeft: true })
+        {
+            try
+            {
+                var answer = await ExchangeAsync(method, path, json, waits: true, cancel);
+                if (answer.Status != ApiContract.TooEarly) return answer;
+            }
+            catch (NoAnswerException e) when (e.InnerException is SocketException { SocketErrorCode: not SocketError.AccessDenied })
+            {
+                if (!StartWait.IsUnitStarting(socket)) throw;
+            }
+            await StartWait.PauseAsync(cancel);
+        }
+        return await ExchangeAsync(method, path, json, waits: false, cancel);
+    }
+
+    private async Task<(int Status, ReadOnlyMemory<byte> Body)> ExchangeAsync(
+        string method, string path, byte[]? json, bool waits, CancellationToken cancel)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(requestTimeout);
+        using var connection = await ConnectAsync(deadline.Token);
+        return await AgentHttpExchange.AskAsync(connection, method, new Uri(Agent, path).PathAndQuery, json, waits, deadline.Token);
     }
 
     private string Problem(int status, ReadOnlyMemory<byte> body)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
+using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli;
 
@@ -22,10 +23,11 @@ internal static class AgentHttpExchange
     /// <param name="cancel">Ends the waiting.</param>
     /// <exception cref="IOException">The answer does not come, is not HTTP, or breaks off.</exception>
     public static async Task<(int Status, ReadOnlyMemory<byte> Body)> AskAsync(
-        Socket agent, string method, string path, byte[]? json, CancellationToken cancel)
+        Socket agent, string method, string path, byte[]? json, bool waits, CancellationToken cancel)
     {
         var content = json is null ? "" : $"Content-Type: application/json; charset=utf-8\r\nContent-Length: {json.Length}\r\n";
-        var head = $"{method} {path} HTTP/1.1\r\nHost: agent\r\nConnection: close\r\n{content}\r\n";
+        var wait = waits ? $"{ApiContract.WaitsHeader}: yes\r\n" : "";
+        var head = $"{method} {path} HTTP/1.1\r\nHost: agent\r\nConnection: close\r\n{wait}{content}\r\n";
         try
         {
             await SendAsync(agent, Encoding.ASCII.GetBytes(head), cancel);

@@ -180,7 +180,7 @@ public sealed class CommandLine
                 if (!parsed.GetValue(yes) && action == PowerAction.Off) await Guests.GuestList.WarnOfUnmanagedAsync(call, name);
                 var order = new PowerCommand(name, action, _terminal.Operator, action == PowerAction.Off && parsed.GetValue(force));
                 if (!parsed.GetValue(yes) && await call.ConfirmAsync(ApiContract.Power, order, question) is { } end) return end;
-                return await call.SendAsync(ApiContract.Power, order);
+                return await call.TellAsync(await call.PostWhenPossibleAsync(ApiContract.Power, order));
             });
             group.Subcommands.Add(command);
         }
@@ -261,9 +261,17 @@ public sealed class CommandLine
     {
         var path = parsed.GetValue(_socket) ?? _terminal.DefaultSocket;
         Units.TryDuration(parsed.GetRequiredValue(_timeout), out var requestTimeout);
-        var agent = new AgentClient(path, requestTimeout);
+        var agent = new AgentClient(path, requestTimeout) { StartWait = WaitsForAgent(command) ? new(_terminal, requestTimeout) : null };
         return await act(new CommandContext(_terminal, agent, cancel), parsed);
     }, CancellationToken.None));
+
+    /// <summary>Monitoring systems, hooks and systemd need their answer at once. init and join start the agent themselves.</summary>
+    private bool WaitsForAgent(Command command) => command.Name switch
+    {
+        "status" => _terminal.OutputIsTerminal,
+        "request" or "fence-peer" or "evacuate" or "init" or "join" => false,
+        _ => true,
+    };
 
     // This is the only place where failures become exit codes.
     internal static async Task<int> FailAsync(Terminal terminal, Exception failure)

@@ -33,7 +33,8 @@ public sealed record NativeStatus(bool Json, string? Socket)
     public async Task<int> RunAsync(Terminal terminal)
     {
         var timeout = TimeSpan.FromSeconds(AgentClient.DefaultTimeoutSeconds);
-        var agent = new AgentClient(Socket ?? terminal.DefaultSocket, timeout) { Json = CliJson.Generated };
+        var wait = Resource is null && terminal.OutputIsTerminal ? new AgentStartWait(terminal, timeout) : null;
+        var agent = new AgentClient(Socket ?? terminal.DefaultSocket, timeout) { Json = CliJson.Generated, StartWait = wait };
         try
         {
             var call = new CommandContext(terminal, agent, CancellationToken.None);

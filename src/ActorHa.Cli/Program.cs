@@ -3,7 +3,10 @@ using ActorHa.Cli;
 
 Console.OutputEncoding = Encoding.UTF8;
 #if NATIVE_STATUS
-return NativeStatus.Parse(args) is { } status ? await status.RunAsync(Terminal.OfProcess()) : NativeStatus.RunFullProgram(args);
+if (NativeStatus.Parse(args) is not { } status) return NativeStatus.RunFullProgram(args);
+var terminal = Terminal.OfProcess().WithProgress();
+using (terminal.Progress) return await status.RunAsync(terminal);
 #else
-return await new CommandLine(Terminal.OfProcess()).RunAsync(args);
+var terminal = Terminal.OfProcess().WithProgress();
+using (terminal.Progress) return await new CommandLine(terminal).RunAsync(args);
 #endif

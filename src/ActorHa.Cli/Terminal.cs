@@ -25,11 +25,17 @@ public sealed record Terminal
     /// <summary>Standard input.</summary>
     public required TextReader In { get; init; }
 
+    /// <summary>Whether <see cref="In"/> is this process's console, from which keys can be read without an echo.</summary>
+    public bool IsConsole { get; init; }
+
     /// <summary>Whether the operator can answer questions.</summary>
     public bool InputIsTerminal { get; init; }
 
     /// <summary>False if the output is a pipe or a file.</summary>
     public bool OutputIsTerminal { get; init; }
+
+    /// <summary>Shows that a silent command is working; null if the output is not a terminal.</summary>
+    public ProgressLine? Progress { get; init; }
 
     /// <summary>The width in columns; 80 if the output is redirected.</summary>
     public int Width { get; init; } = 80;
@@ -65,10 +71,19 @@ public sealed record Terminal
         Pipe = OpenPipe(),
         Error = Console.Error,
         In = Console.In,
+        IsConsole = true,
         InputIsTerminal = !Console.IsInputRedirected,
         OutputIsTerminal = !Console.IsOutputRedirected,
         Width = Console.IsOutputRedirected ? 80 : WidthOf(Console.WindowWidth),
     };
+
+    /// <summary>The same with a <see cref="Progress"/> line, if the output is a terminal.</summary>
+    public Terminal WithProgress()
+    {
+        if (!OutputIsTerminal) return this;
+        var line = new ProgressLine(Out, Clock);
+        return this with { Progress = line, Out = line.Watch(Out), Error = line.Watch(Error), In = line.Watch(In) };
+    }
 
     /// <summary>The width to use for a reported terminal width. A serial console reports 0.</summary>
     public static int WidthOf(int columns) => columns <= 0 ? 80 : Math.Clamp(columns, 40, 200);

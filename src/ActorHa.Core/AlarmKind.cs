@@ -207,6 +207,16 @@ public static class AlarmKinds
     /// <summary>The kind with this name; <see cref="AlarmKind.Other"/> for a name of a newer version.</summary>
     public static AlarmKind Named(string name) => Enum.GetValues<AlarmKind>().FirstOrDefault(kind => kind.Name() == name, AlarmKind.Other);
 
+    /// <summary>Whether such an alarm puts no guest at risk.</summary>
+    public static bool IsWarning(this AlarmKind kind) => kind
+        is AlarmKind.NotInSite or AlarmKind.LateBeats or AlarmKind.HistoryNotKept or AlarmKind.SlowDisk or AlarmKind.NobodyIsTold
+        or AlarmKind.LongOperation or AlarmKind.ManyEntries or AlarmKind.JobFailing;
+
+    /// <summary>Whether such an alarm about a member is to be expected while that member is away.</summary>
+    public static bool FollowsFromAbsence(this AlarmKind kind) => kind
+        is AlarmKind.NoTolerance or AlarmKind.NothingToRecover or AlarmKind.AgentSilent or AlarmKind.EtcdSilent or AlarmKind.NotInSite
+        or AlarmKind.LinkBroken or AlarmKind.NotProtected or AlarmKind.NotProvenOff;
+
     /// <summary>
     /// Whether such an alarm alone makes <c>actorha status</c> exit with 4: a guest does not work, or the next failover would not.
     /// </summary>

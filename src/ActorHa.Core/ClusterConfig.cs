@@ -54,10 +54,10 @@ public sealed record ClusterConfig(
 }
 
 /// <summary>A notification channel.</summary>
-/// <param name="By"><c>mail</c>, <c>webhook</c> or <c>command</c>.</param>
+/// <param name="By"><c>mail</c>, <c>local-mail</c>, <c>webhook</c> or <c>command</c>.</param>
 /// <param name="Options">The channel's options; items of lists are numbered: <c>to.0</c>.</param>
 public sealed record NotifyConfig(
-    string By,
+    [property: Since("0.6.0", Word = NotifyConfig.LocalMail)] string By,
     [property: Since("0.3.0", Word = "ca-file")]
     [property: Since("0.3.0", Word = "chat-id")]
     [property: Since("0.3.0", Word = "format")]
@@ -65,6 +65,12 @@ public sealed record NotifyConfig(
     [property: Since("0.3.0", Word = "secrets")]
     ImmutableSortedDictionary<string, string> Options)
 {
+    /// <summary>The channel that mails root on a host, from where Proxmox VE passes the mail on to its notification targets.</summary>
+    public const string LocalMail = "local-mail";
+
+    /// <summary>The program that takes such a mail. Every mail server of Debian has it.</summary>
+    public const string Sendmail = "/usr/sbin/sendmail";
+
     /// <summary>The items of a list, in their order.</summary>
     public IEnumerable<string> List(string key)
     {

@@ -28,6 +28,12 @@ public sealed record HookSettings(string Driver, string List, string Permits, st
 /// </summary>
 public static class HookScript
 {
+    /// <summary>The variable in which the agent says why it starts a guest. Proxmox VE's hook prints that into the task log.</summary>
+    public const string ReasonVariable = "ACTORHA_REASON";
+
+    /// <summary>The beginning of that line in the task log.</summary>
+    public const string ReasonPrefix = "Started by ActorHa: ";
+
     private const string Ours = "# ActorHa's hook";
     private const string List = "list='";
     private static readonly string Body = ReadBody();
@@ -57,6 +63,9 @@ public static class HookScript
         Set("patience", "90");
         // The command is started through env, because AppArmor lets libvirtd execute system programs, but no runtime installed elsewhere.
         text.Append($"actorha() {{ env {string.Join(' ', settings.Actorha.Select(Quoted))} \"$@\"; }}\n");
+        // This line is outside the body, so that a hook without it still counts as current.
+        if (settings.Driver == "proxmox")
+            text.Append($"[ \"$2\" != pre-start ] || [ -z \"${ReasonVariable}\" ] || printf '{ReasonPrefix}%s\\n' \"${ReasonVariable}\"\n");
         return text.Append(Body).ToString();
 
         void Set(string name, string value) => text.Append($"{name}={Quoted(value)}\n");

@@ -107,6 +107,9 @@ public sealed record StartOrder(VmName Vm, Epoch Epoch, string Definition)
     /// <summary>The driver that runs the VM.</summary>
     public string Driver { get; init; } = "qemu";
 
+    /// <summary>Why the VM is started, for the hypervisor's own log; empty if that is not known.</summary>
+    public string Reason { get; init; } = "";
+
     /// <summary>The VM's latest <see cref="LiveDisks.Records"/> from any host, to be restored after the start.</summary>
     public string Records { get; init; } = "";
 

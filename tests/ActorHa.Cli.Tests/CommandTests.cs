@@ -26,7 +26,7 @@ public sealed class CommandTests
         agent.Answers[$"POST {path}"] = Yes;
         var taken = await Run.Plain(agent, line.Split(' '));
         Assert.Equal((ExitCodes.Ok, "accepted (#42): mail is wanted again\n", ""), taken);
-        Assert.Equal(($"POST {path}", body), Assert.Single(agent.Heard));
+        Assert.Equal(($"POST {path}", body), Assert.Single(agent.Heard, heard => heard.Request != "GET /status"));
 
         agent.Answers[$"POST {path}"] = new CommandResult(false, "not quorate");
         Assert.Equal((ExitCodes.Refused, "", "refused: not quorate\n"), await Run.Plain(agent, line.Split(' ')));

@@ -20,7 +20,7 @@ public sealed class MoveTests
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers[$"POST {path}"] = new CommandResult(true, "ordered", 42);
         Assert.Equal(ExitCodes.Ok, (await Run.Plain(agent, line.Split(' '))).Code);
-        Assert.Contains(field, Assert.Single(agent.Heard).Body, StringComparison.Ordinal);
+        Assert.Contains(field, Assert.Single(agent.Heard, heard => heard.Request != "GET /status").Body, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -86,7 +86,8 @@ public sealed class MoveTests
     private static async Task<FakeAgent> AgentAsync(string version, List<VmDto[]> inTurn)
     {
         var agent = await FakeAgent.StartAsync();
-        var states = new Queue<VmDto[]>(inTurn);
+        // The command first looks the name up.
+        var states = new Queue<VmDto[]>(inTurn.Prepend(inTurn[0]));
         agent.Answers["GET /status"] = (Func<HttpContext, Task>)(context => context.Response.WriteAsJsonAsync(
             Samples.Well with { Vms = states.Count > 1 ? states.Dequeue() : states.Peek() }, ApiContract.Json));
         agent.Answers[$"GET {ApiContract.Site}"] = new SiteDto(true, "", [new("applejack", version, "")], []);

@@ -21,6 +21,7 @@ public sealed class VmSupervisorActor(
     IHypervisor hypervisor,
     IActorRef hostWatcher,
     IActorRef quorum,
+    Func<VmName, string> whyStarted,
     ILogger log) : StateMachineActor<VmMessage>
 {
     /// <summary>The status that was logged last.</summary>
@@ -102,6 +103,7 @@ public sealed class VmSupervisorActor(
         var order = new StartOrder(vm, start.Epoch, start.Definition)
         {
             Driver = start.Driver,
+            Reason = whyStarted(vm),
             Records = start.Records,
             ClearHosts = start.ClearHosts,
             RestoresMemory = start.RestoresMemory,

@@ -55,6 +55,9 @@ public sealed class WorkerActors(
     /// <summary>Tracks this host's paused and hung guests.</summary>
     public GuestStateMonitor Guests { get; init; } = new(who.Name);
 
+    /// <summary>Gives <see cref="StartOrder.Reason"/>. It must not block.</summary>
+    public Func<VmName, string> WhyStarted { get; init; } = _ => "";
+
     private IActorRef Quorum => _quorum ?? throw new InvalidOperationException("there is no decision loop yet");
 
     /// <summary>Starts the watchdog's thread and the host watcher. The peers come from this member's own file.</summary>
@@ -218,7 +221,7 @@ public sealed class WorkerActors(
     {
         var lifecycle = new VmLifecycle(clock.Now, timers.RetryFirst) { MayBeRecordedAsRunning = () => MayBeRecordedAsRunning(vm) };
         var log = logs.CreateLogger("vm");
-        var props = Props.Create(() => new VmSupervisorActor(vm, lifecycle, driver, hostWatcher, Quorum, log));
+        var props = Props.Create(() => new VmSupervisorActor(vm, lifecycle, driver, hostWatcher, Quorum, WhyStarted, log));
         return actors.ActorOf(props, $"vm-{vm}");
     }
 

@@ -29,6 +29,7 @@ public sealed class ApiModule : IAsyncDisposable
         var page = Status =
             new StatusBuilder(who, model, () => heartbeats.Thread.Counters, _ => agent.Alarms.For(AlarmTargets.Status), history.Status)
             {
+                Uptime = () => cluster.LocalStatus.Uptime,
                 WhyExcluded = agent.Parts.WhyExcluded,
                 WhyNobodyAnswers = () => monitors.Certificates.WhyNobodyAnswers,
                 Stores = () => agent.Parts.Figures.Members,
@@ -51,6 +52,7 @@ public sealed class ApiModule : IAsyncDisposable
         Fencing.FenceProbeRoute.Map(_server, agent);
         Procedures.ProcedureModule.Register(agent, _server);
         _server.MapPost<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);
+        _server.MapPost<ProcedureNoticeCommand>(ApiContract.NotifyProcedure, notice => Task.FromResult(notifications.Announce(notice)));
         var requests = new HookRequestHandler(agent.Parts.Hypervisor as IFollowsOperations, agent.Commands.DecideAsync, TimeProvider.System)
         {
             IsQuorate = () => model.Now?.View.Quorate == true,

@@ -45,6 +45,9 @@ public sealed class ApiServer : IAsyncDisposable
         _app = builder.Build();
         var log = logs.CreateLogger("interface");
         _app.Use((context, next) => AnswerAsync(context, next, log));
+        _app.Use((context, next) => context.Request.Headers.ContainsKey(ApiContract.WaitsHeader) && page.IsStarting
+            ? Problem(ApiContract.TooEarly, "the agent is starting").ExecuteAsync(context)
+            : next(context));
         Map(cluster, page, readModel, gateway, history ?? new HistoryQueryService(readModel, null));
     }
 

@@ -16,7 +16,7 @@ internal static class CommandPreview
         if (readModel.Now is not { State: var state, View: var view }) return JournalNotRead;
         var decision = CommandDecider.Decide(state, view, command);
         var isAccepted = decision.Acts || decision.IsAlreadySo || decision.IsForAnotherMember;
-        return new(isAccepted, decision.Because);
+        return new(isAccepted, decision.Because) { IsTemporary = decision.IsTemporary };
     }
 
     /// <summary>The dashboard's preview, which also names the consequences. A command that would change nothing is refused.</summary>

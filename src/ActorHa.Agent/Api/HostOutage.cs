@@ -7,7 +7,10 @@ namespace ActorHa.Agent.Api;
 internal sealed class HostOutage(ClusterState s, View v, ClusterReadModel readModel, MemberName host)
 {
     /// <summary>After this time, a host that was taken away on purpose is missed like any other.</summary>
-    private static readonly TimeSpan PlannedFor = TimeSpan.FromMinutes(20);
+    public static readonly TimeSpan PlannedFor = TimeSpan.FromMinutes(20);
+
+    /// <summary>An entry has the time of its writer's clock.</summary>
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(2);
 
     private readonly HostState _state = s.Host(host);
 
@@ -30,9 +33,18 @@ internal sealed class HostOutage(ClusterState s, View v, ClusterReadModel readMo
 
     /// <summary>The failover that its last fence began; null if that is no longer among the newest entries.</summary>
     public PastFailover? Failover =>
-        Newest.LastOrDefault(ProvesHostOff) is { } proof ? PastFailover.Read(proof, [.. Newest], s.Config.Timers) : null;
+        Newest.LastOrDefault(ProvesHostOff) is { } proof ? PastFailover.Read(proof, Newest, s.Config.Timers) : null;
 
-    private IEnumerable<JournalEntry> Newest => readModel.Entries(null, ClusterReadModel.EntriesKept).Select(learned => learned.Entry);
+    private IReadOnlyList<JournalEntry> Newest => readModel.NewestEntries();
+
+    /// <summary>How much longer than the timers demand the host was silent before its fence was requested, as in maintenance.</summary>
+    public TimeSpan FenceDelay(PastFailover? failover)
+    {
+        if (failover is null || v.Peer(host).HeardAt is not { } heard) return TimeSpan.Zero;
+        var silence = v.Now - heard - (v.Wall - failover.Request.When);
+        var delay = silence - failover.Noticed;
+        return delay > ClockTolerance ? delay : TimeSpan.Zero;
+    }
 
     public static string Describe(MemberName host, FenceReason reason, bool wasOff) => reason switch
     {

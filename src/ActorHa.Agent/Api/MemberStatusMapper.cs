@@ -53,6 +53,7 @@ internal sealed class MemberStatusMapper(
             Off: isHost && !h.IsLiving && h.Joined > Incarnation.None,
             FenceRequest: FenceRequestStatusMapper.Of(h, readModel.When))
         {
+            Excluded = LostMembers.Of(s).Contains(name),
             Unmanaged = Unmanaged(name) is { Count: > 0 } guests ? guests : null,
         };
     }
@@ -71,10 +72,8 @@ internal sealed class MemberStatusMapper(
         if (watchdog is { IsOnlyFence: true })
             return WatchdogStatusMapper.Alone(s, v, host, watchdog) with { Levels = levels, ProvenOffBy = proof };
         var check = v.Protections.GetValueOrDefault(host);
-        var unarmed = Arming.WhyNot(s, host);
-        var failed = FenceRequestStatusMapper.FailureOf(h, readModel) is { } failure ? $"it could not be powered off: {failure}" : "";
-        var found = check is { Ready: false } ? check.Detail : failed;
-        var fault = unarmed.Length > 0 ? unarmed : found;
+        var failed = FenceRequestStatusMapper.FailureOf(h, readModel) is { } failure ? $"it could not be powered off: {failure}" : null;
+        var fault = FenceReadiness.WhyNot(s, v, host, failed) ?? "";
         // A check from before the fence has read the power as on.
         var isOutdated = !h.IsLiving && v.Now - check?.At > v.SinceLearned(h.LastFenced);
         var checkedAs = isOutdated ? "the host is proven off" : check?.Detail ?? "armed";

@@ -67,8 +67,7 @@ internal sealed class OutageSummaryMapper(
         var isBmc = Bmcs.AreAllOf(s.Config, config);
         var places = plugs.Select(plug => s.Config.Devices[plug.Device].Options.GetValueOrDefault("address") ?? (isBmc ? plug.Plug : null));
         var at = places.Where(place => place is not (null or "-")).Distinct().ToList() is [var only] ? $" at {only}" : "";
-        // A witness does not read the power, but it checks the device.
-        var isSilent = v.IsHost ? v.Peer(host).Power == Power.Unknown : v.Protections.GetValueOrDefault(host) is { Ready: false };
+        var isSilent = FenceReadiness.IsSilent(v, host);
         return $"Its {(isBmc ? "BMC" : "fence device")}{at} {(isSilent ? "does not answer" : "has not confirmed that it is off")}.";
     }
 
@@ -88,7 +87,7 @@ internal sealed class OutageSummaryMapper(
         if (unmanaged.Count > 0) sentences.Add($"Not managed, and down with the host: {UnprotectedGuests.List(unmanaged)}.");
         var (next, command) = NextStep(new(host.Name));
         List<string> missing = [.. down.Select(vm => vm.Name), .. unmanaged];
-        var took = failover?.Took is { } time ? $" after {time.TotalSeconds:0.0} s" : "";
+        var took = failover?.Took + outage.FenceDelay(failover) is { } time ? $" after {time.TotalSeconds:0.0} s" : "";
         var headline = (missing.Count, back.Count) switch
         {
             ( > 0, _) => Count(missing, "is down", "are down"),

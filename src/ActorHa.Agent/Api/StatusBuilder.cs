@@ -22,6 +22,19 @@ public sealed class StatusBuilder(
     Func<DecisionSnapshot, IEnumerable<AlarmDto>> alarms,
     HistoryStatusMapper? history = null)
 {
+    /// <summary>An agent that has had no quorum after this time is no longer called starting.</summary>
+    private static readonly TimeSpan StartsWithin = TimeSpan.FromSeconds(30);
+
+    /// <summary>A recovery is proposed only to a host that has been without a quorum for this long.</summary>
+    private static readonly TimeSpan ProposeRecoveryAfter = TimeSpan.FromMinutes(1);
+
+    /// <summary>For how long this agent has been running.</summary>
+    public Func<TimeSpan> Uptime { get; init; } = () => TimeSpan.MaxValue;
+
+    /// <summary>Whether the agent is still waiting for its first quorum, and knows nothing that would prevent it.</summary>
+    public bool IsStarting =>
+        !readModel.HasHadQuorum && Uptime() < StartsWithin && (readModel.Now?.ReadOnly ?? WhyExcluded() ?? WhyNobodyAnswers()) is null;
+
     /// <summary>A known reason why etcd cannot be reached, such as an expired certificate; otherwise null.</summary>
     public Func<string?> WhyNobodyAnswers { get; init; } = () => null;
 
@@ -44,7 +57,7 @@ public sealed class StatusBuilder(
     /// <summary>Builds the current status.</summary>
     public StatusDto Build()
     {
-        if (readModel.Now is not { } now) return Unread();
+        if (readModel.Now is not { } now) return Unread() with { Starting = IsStarting };
         var (s, v) = (now.State, now.View);
         var waits = now.Refusals.Where(r => !r.Alarm).Select(r => new RefusalDto(r.Subject, r.Because));
         var vms = new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.All.Select(WithPause);
@@ -64,6 +77,7 @@ public sealed class StatusBuilder(
             Vms: [.. vms.Select(new ReplicationStatusMapper(s, v, SnapshotOn).Add)],
             Beats: Beats(beats()))
         {
+            Starting = IsStarting && !v.Quorate,
             Observing = s.IsObserving,
             Stopped = s.IsStopped,
             RecoveryAdvice = CouldRecover(now) ? LastHost.Advice : null,
@@ -90,7 +104,8 @@ public sealed class StatusBuilder(
             0, 0, 0, new MaintenanceDto(false), [], [], [], []);
 
     private bool CouldRecover(DecisionSnapshot now) =>
-        now is { ReadOnly: null, View: { IsHost: true, NotQuorateSince: not null, Full: false, HearsAnyone: false } }
+        now is { ReadOnly: null, View: { IsHost: true, Full: false, HearsAnyone: false } }
+        && now.View.Now - now.View.NotQuorateSince >= ProposeRecoveryAfter
         && WhyExcluded() is null;
 
     private string WhyQuorate(View v)

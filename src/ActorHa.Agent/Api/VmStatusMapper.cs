@@ -1,3 +1,4 @@
+using ActorHa.Agent.Forecasting;
 using ActorHa.Agent.Quorum;
 using ActorHa.Core;
 using ActorHa.Hocon;
@@ -13,7 +14,8 @@ namespace ActorHa.Agent.Api;
 /// <param name="readModel">Provides the times of entries.</param>
 internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel readModel)
 {
-    private readonly Dictionary<VmName, string> _ifLost = s.Config.Hosts.Keys.SelectMany(h => Foresight.IfLost(s, v, h)).ToDictionary();
+    private readonly Dictionary<VmName, VmForecastDto> _ifLost =
+        s.Config.Hosts.Keys.SelectMany(host => Foresight.IfLost(s, v, host)).ToDictionary(outcome => outcome.Vm, ForecastMapper.Of);
 
     /// <summary>Returns a migration's progress, as its source host reports it.</summary>
     public Func<MemberName, VmName, int?> CopiedPercent { get; init; } = (_, _) => null;
@@ -64,6 +66,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         {
             Blocked = state == VmStateDto.Waiting && owner is not null && !isLost,
             Outside = vm.Outside?.Reason,
+            IfHostFails = _ifLost.GetValueOrDefault(name),
             Move = move,
             Guest = guest,
         };
@@ -116,7 +119,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         VmStateDto.Failed => $"failed {vm.Failures} times",
         _ when StartDependencies.IsWaiting(s, name) => StartDependencies.WhyWait(s, name)!,
         VmStateDto.Active when vm.Owner?.Host == v.Self && WhyUnseen(name) is { } why => $"not confirmed: {why}",
-        _ => vm.Owner is { } owner ? Running(vm, owner.Host, _ifLost.GetValueOrDefault(name)) : "",
+        _ => vm.Owner is { } owner ? Running(vm, owner.Host, _ifLost.GetValueOrDefault(name)?.Reason) : "",
     };
 
     private string WhyUnplaced(VmName name) => s.Config.Hosts.Keys.Any(host => Placer.IsHeld(s, name, host))

@@ -32,10 +32,13 @@ public sealed class LocalStatusProvider(string version, Func<DecisionSnapshot?> 
     /// <summary>The address of its dashboard for other machines.</summary>
     public string? Dashboard { get; set; }
 
+    /// <summary>For how long this agent has been running.</summary>
+    public TimeSpan Uptime => Stopwatch.GetElapsedTime(_began);
+
     /// <summary>Builds the current report.</summary>
     public OwnWordDto Report()
     {
-        var runs = (long)Stopwatch.GetElapsedTime(_began).TotalMilliseconds;
+        var runs = (long)Uptime.TotalMilliseconds;
         var etcd = store.Now is { } s ? new StoreDto(s.Version, s.Leads, Round(s.Sync), Round(s.SlowSync), s.Bytes) : null;
         var report = new OwnWordDto(version, runs, [], [], etcd, CertificateEnds(), [], Hooks())
         {
@@ -47,10 +50,17 @@ public sealed class LocalStatusProvider(string version, Func<DecisionSnapshot?> 
         };
         return known()?.View is not { } view ? report : report with
         {
+            Aliases = Aliases(view),
             Hears = [.. view.Peers.Where(p => p.Value.IsHeard).Select(p => p.Key.Value)],
             Checks = [.. view.Protections.Select(p => Check(p.Key, p.Value, view.Now))],
             Vms = [.. view.Vms.Where(vm => vm.Value.Condition == VmCondition.Running).Select(vm => vm.Key.Value)],
         };
+    }
+
+    private static Dictionary<string, string>? Aliases(View view)
+    {
+        var aliases = view.Described.Values.Where(vm => vm.Alias is not null).ToDictionary(vm => vm.Vm.Value, vm => vm.Alias!);
+        return aliases.Count > 0 ? aliases : null;
     }
 
     private static FenceCheckDto Check(MemberName host, Protection check, Instant now) =>

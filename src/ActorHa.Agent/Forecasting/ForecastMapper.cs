@@ -35,16 +35,16 @@ public static class ForecastMapper
         return new(s.IsObserving, times.Count, [.. hosts.Select(host => Of(s, host, times.Of(host)))]);
     }
 
+    /// <summary>One VM's outcome, without its time.</summary>
+    internal static VmForecastDto Of(VmForecast vm) =>
+        new(vm.Vm.Value, vm.Target?.Value, null, vm.Reason, vm.IsIntended) { LossSeconds = (long?)vm.Loss?.TotalSeconds, Fix = vm.Fix };
+
     private static HostForecastDto Of(ClusterState s, HostForecast forecast, Dictionary<VmName, TimeSpan> times)
     {
-        var vms = forecast.Vms.Select(vm => new VmForecastDto(
-            vm.Vm.Value,
-            vm.Target?.Value,
-            times.TryGetValue(vm.Vm, out var time) ? Math.Round(time.TotalSeconds, 1) : null,
-            Reason(forecast, vm),
-            vm.IsIntended)
+        var vms = forecast.Vms.Select(vm => Of(vm) with
         {
-            LossSeconds = (long?)vm.Loss?.TotalSeconds,
+            Seconds = times.TryGetValue(vm.Vm, out var time) ? Math.Round(time.TotalSeconds, 1) : null,
+            Reason = Reason(forecast, vm),
         });
         return new(forecast.Host.Value, forecast.Obstacle, times.Count > 0 ? Caveat(s, forecast) : null, [.. vms])
         {

@@ -28,10 +28,13 @@ public sealed class ForecastModule
     public FailoverHistory Past { get; }
 
     /// <summary>The forecast, after the other members have been asked.</summary>
-    public async Task<ForecastDto> AnswerAsync()
+    public Task<ForecastDto> AnswerAsync() => WithReportsAsync(Of);
+
+    /// <summary>Asks the other members, and makes an answer from their reports on a thread that may block.</summary>
+    public async Task<T> WithReportsAsync<T>(Func<SiteDto, T> answer)
     {
         var site = await _cluster.Members.GatherAsync();
-        return await BlockingWork.RunAsync(() => Of(site));
+        return await BlockingWork.RunAsync(() => answer(site));
     }
 
     /// <summary>The forecast. It may read the history database.</summary>

@@ -14,7 +14,7 @@ public static class DiskWarnings
             from vm in v.Storage
             where s.Config.Vms.ContainsKey(vm.Key) && s.MayMove(vm.Key) && !s.IsOwned(vm.Key)
             from finding in Of(vm.Key.Value, v.Self, vm.Value, s.Config.Vms[vm.Key].SharedDevices)
-            select finding;
+            select finding with { Guest = vm.Key.Value };
     }
 
     /// <summary>The findings for one guest, except for disks that an operator has declared shared.</summary>

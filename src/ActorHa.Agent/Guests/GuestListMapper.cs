@@ -10,12 +10,16 @@ namespace ActorHa.Agent.Guests;
 public static class GuestListMapper
 {
     /// <summary>The managed guests by name, then the others.</summary>
-    public static GuestListDto Of(ClusterState s, IEnumerable<VmDto> vms, ForecastDto forecast)
+    public static GuestListDto Of(ClusterState s, IEnumerable<VmDto> vms, ForecastDto forecast, SiteDto? site = null)
     {
+        var reports = (site?.Members ?? []).Select(member => member.Word).OfType<OwnWordDto>().ToList();
+        var doubts = reports.SelectMany(report => report.Findings ?? []).ToLookup(finding => finding.Guest);
+        var aliases = reports.SelectMany(report => report.Aliases?.ToList() ?? []).ToLookup(vm => vm.Key, vm => vm.Value);
         var outcomes = forecast.Hosts.SelectMany(host => host.Vms.Select(vm => (host.Host, Outcome: vm with { Reason = Why(host, vm) })))
             .ToDictionary(each => (each.Host, each.Outcome.Vm), each => each.Outcome);
         var managed = vms.Where(vm => s.Config.Vms.ContainsKey(new(vm.Name)))
-            .Select(vm => Managed(s, vm, outcomes.GetValueOrDefault((vm.Host ?? "", vm.Name)))).ToList();
+            .Select(vm => Managed(s, vm, outcomes.GetValueOrDefault((vm.Host ?? "", vm.Name)), doubts[vm.Name].FirstOrDefault()))
+            .Select(guest => guest with { Alias = aliases[guest.Name].FirstOrDefault() });
         var others = s.Config.Hosts.Keys.SelectMany(host => HostInventory.Unmanaged(s, host).Select(guest => Unmanaged(s, host, guest)));
         // A domain may be defined on several hosts, and a host lists a guest that was just added until its next scan.
         var guests = managed.Concat(others.OrderByDescending(guest => guest.Running)).DistinctBy(guest => guest.Key);
@@ -34,26 +38,33 @@ public static class GuestListMapper
             ? $"guests on {host} would stay unmanaged: {UnprotectedGuests.List(names)} ({UnprotectedGuests.Advice})"
             : null;
 
-    private static ListedGuestDto Managed(ClusterState s, VmDto vm, VmForecastDto? outcome)
+    private static ListedGuestDto Managed(ClusterState s, VmDto vm, VmForecastDto? outcome, FindingDto? doubt)
     {
         var guest = AsGuest(s, new(vm.Name));
-        var (protection, reason) = (s.IsObserving, vm, outcome) switch
+        var (protection, reason, fix) = (s.IsObserving, vm, outcome) switch
         {
-            _ when s.Vm(new(vm.Name)).Destroyed is { } why => (GuestProtection.Unprotected, $"{why} (actorha vm release {vm.Name})"),
-            (true, _, _) => (GuestProtection.Unprotected, "observe mode: when all members have joined, run actorha protect"),
-            (_, { Wanted: false }, _) => (GuestProtection.Protected, vm.Reason),
-            (_, { State: VmState.Waiting }, _) or (_, _, null) => (GuestProtection.Unprotected, vm.Reason),
-            (_, _, { LossSeconds: not null }) => (GuestProtection.Protected, $"a failover {outcome.Reason}"),
-            (_, { Replication.Problem: { } problem }, _) => (GuestProtection.Unprotected, problem),
-            (_, _, { Target: not null }) => (GuestProtection.Protected, ""),
-            (_, _, { Intended: true }) => (GuestProtection.Ignored, outcome.Reason),
-            _ => (GuestProtection.Unprotected, outcome.Reason),
+            _ when s.Vm(new(vm.Name)).Destroyed is { } why => Unprotected($"{why} (actorha vm release {vm.Name})"),
+            (true, _, _) => Unprotected("observe mode: when all members have joined, run actorha protect"),
+            (_, { Wanted: false }, _) when doubt is not null => Unprotected(doubt.Problem, doubt.Fix),
+            (_, { Wanted: false }, _) => Protected(vm.Reason),
+            // For a moment, a moving guest has no host whose loss could be forecast.
+            (_, { Move: not null, Failover: true, State: not VmState.Waiting }, null) => Protected(""),
+            (_, { State: VmState.Waiting }, _) or (_, _, null) => Unprotected(vm.Reason),
+            (_, _, { LossSeconds: not null }) => Protected($"a failover {outcome.Reason}"),
+            (_, { Replication.Problem: { } problem }, _) => Unprotected(problem, outcome.Fix),
+            (_, _, { Target: not null }) => Protected(""),
+            (_, _, { Intended: true }) => (GuestProtection.Ignored, outcome.Reason, null),
+            _ => Unprotected(outcome.Reason, outcome.Fix),
         };
         return new(
             vm.Name, guest.Driver, guest.Id, NewGuests.IgnoreEntry(guest), vm.Host, vm.State == VmState.Active, true, protection, reason)
         {
             State = vm.StateName,
+            Fix = fix,
         };
+
+        static (GuestProtection, string, string?) Protected(string note) => (GuestProtection.Protected, note, null);
+        static (GuestProtection, string, string?) Unprotected(string why, string? fix = null) => (GuestProtection.Unprotected, why, fix);
     }
 
     /// <summary>The guest as its host would list it if it were not managed.</summary>

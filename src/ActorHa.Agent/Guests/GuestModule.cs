@@ -56,11 +56,8 @@ public sealed class GuestModule
 
         Task<CommandResult> ApplyAsync(ApplyConfigCommand command) => server.IssueAsync(ApiContract.ConfigApply, command);
 
-        async Task<GuestListDto> ListAsync()
-        {
-            var forecast = await _forecasts.AnswerAsync();
-            return _agent.ReadModel.Now is { } now ? GuestListMapper.Of(now.State, status.Build().Vms, forecast) : new([]);
-        }
+        Task<GuestListDto> ListAsync() => _forecasts.WithReportsAsync(site =>
+            _agent.ReadModel.Now is { } now ? GuestListMapper.Of(now.State, status.Build().Vms, _forecasts.Of(site), site) : new([]));
     }
 
     private Task<GuestFilesDto> FilesAsync(MemberName host, string key)

@@ -21,8 +21,7 @@ public sealed class HookRequestHandler(IFollowsOperations? hypervisor, Func<Comm
 
     private static readonly CommandResult NoQuorum = new(
         false,
-        "this host is not quorate, so the VM may be running elsewhere: restore the quorum (actorha status shows who is missing). "
-            + LastHost.Advice);
+        "this host is not quorate, so the VM may be running elsewhere: restore the quorum (actorha status shows who is missing)");
 
     /// <summary>Whether this member is part of a majority.</summary>
     public Func<bool> IsQuorate { get; init; } = () => true;

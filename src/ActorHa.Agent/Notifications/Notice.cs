@@ -36,6 +36,9 @@ public static class NotificationNames
     /// <summary>VMs have not come back.</summary>
     public const string VmDown = "vm-down";
 
+    /// <summary>The beginning or the result of an update, a self-test or a recovery.</summary>
+    public const string Procedure = "procedure";
+
     /// <summary>Several notifications in one.</summary>
     public const string Summary = "summary";
 
@@ -60,4 +63,7 @@ public enum NotificationKind
 
     /// <summary>Somebody tests whether notifications arrive.</summary>
     Test,
+
+    /// <summary>A procedure has begun, or has ended well.</summary>
+    Info,
 }

@@ -154,7 +154,7 @@ public sealed class NotificationCoordinator : IClusterService
             _outages.AddRange(outages);
             _outages.RemoveAll(outage => channels.IsEmpty || told.Any(one => one.Item.Key == outage.Key));
             _outages.RemoveRange(0, Math.Max(0, _outages.Count - MaxOutages));
-            var report = new NotificationReport(_self.Value, [.. Alarms(), .. _outages], told) { IsRestored = _isRestored };
+            var report = new NotificationReport(_self.Value, [.. Alarms(told), .. _outages], told) { IsRestored = _isRestored };
             if (_senderSince is null && now - _heard < Unheard && !IsDeputy)
             {
                 if (!_senderKeepsCopies) _outbox.Put(_copies.TakeOver(now));
@@ -212,11 +212,18 @@ public sealed class NotificationCoordinator : IClusterService
         return _failovers.Read([.. entries.Where(entry => entry.Index <= _read)], now.State, _time.GetUtcNow(), seen);
     }
 
-    private IEnumerable<NotificationItem> Alarms() => _alarms().Select(alarm =>
-        new NotificationItem($"alarm/{AlarmIdentity.KeyOf(alarm)}", alarm.Name, PlainText.Short(alarm.Because, MaxAlarm), Lasts: true)
-        {
-            Subject = alarm.Subject,
-        });
+    /// <summary>An alarm that was notified before a procedure began is still reported, or it would be called resolved.</summary>
+    private IEnumerable<NotificationItem> Alarms(IReadOnlyList<NotifiedItem> told)
+    {
+        var now = _readModel.Now!;
+        var expected = new ExpectedAlarms(now.State, now.View, _readModel);
+        return
+            from alarm in _alarms()
+            let key = $"alarm/{AlarmIdentity.KeyOf(alarm)}"
+            where !expected.Has(alarm) || told.Any(one => one.Item.Key == key)
+            let text = PlainText.Short(alarm.Because, MaxAlarm)
+            select new NotificationItem(key, alarm.Name, text, Lasts: true) { Subject = alarm.Subject };
+    }
 
     /// <summary>
     /// Drops the restored notifications that another member has taken over. This happens only once, because two members that took over

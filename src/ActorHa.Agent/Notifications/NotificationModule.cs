@@ -17,6 +17,8 @@ public sealed class NotificationModule : IDisposable
     /// <summary>Shorter than the timeout of <c>actorha</c>.</summary>
     private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(8);
 
+    private const int MaxProcedureText = 1000;
+
     private readonly MemberIdentity _who;
     private readonly ClusterReadModel _readModel;
     private readonly NotificationSender _sender;
@@ -29,14 +31,15 @@ public sealed class NotificationModule : IDisposable
     public NotificationModule(AgentContext agent)
     {
         (_who, _readModel) = (agent.Who, agent.ReadModel);
-        _sender = new NotificationSender(agent.Parts.Secrets ?? new SecretStore(agent.Settings), TimeProvider.System);
+        var localMail = new LocalMailChannel(_who.Name, _readModel);
+        _sender = new(agent.Parts.Secrets ?? new SecretStore(agent.Settings), TimeProvider.System) { LocalMail = localMail };
         _outbox =
             new NotificationOutbox(agent.Settings.StateDir, _sender.SendAsync, TimeProvider.System, agent.Logs.CreateLogger("notices"));
         IEnumerable<AlarmDto> Current() => _readModel.Now is null ? [] : agent.Alarms.For(AlarmTargets.Notifications);
         _coordinator = new NotificationCoordinator(_who.Name, _who.Cluster, _readModel, Current, _outbox, TimeProvider.System);
         _notified = new SentNotificationsFile(agent.Settings.StateDir, TimeProvider.System);
         _coordinator.Restore(_notified.Take());
-        agent.ClusterServices.Add(_coordinator);
+        agent.ClusterServices.AddRange([_coordinator, localMail.Service]);
         agent.Jobs.Add("notifications", _coordinator.RunAsync);
         agent.Alarms.Add(() => Failing.Concat(Rejected));
     }
@@ -59,12 +62,20 @@ public sealed class NotificationModule : IDisposable
         var channels = _readModel.Now?.State.Config.Notify;
         if (channels is null) return new CommandResult(false, "the journal has not been read yet");
         if (channels.IsEmpty) return new CommandResult(false, "no notification channel is configured: cluster.notify is empty");
-        var now = DateTimeOffset.UtcNow;
         var text = $"{command.Operator} is testing notifications from {_who.Name}";
-        var id = $"test/{_who.Name}@{now.ToUnixTimeMilliseconds()}";
-        var notice = new Notice(id, _who.Cluster, _who.Name.Value, NotificationKind.Test, NotificationNames.Test, text, now);
+        var notice = NoticeOfNow(NotificationKind.Test, NotificationNames.Test, text);
         var said = await Task.WhenAll(channels.Select(channel => TryAsync(channel.Key, channel.Value, notice)));
         return new CommandResult(said.All(s => s.Taken), string.Join("; ", said.Select(s => s.Says)));
+    }
+
+    /// <summary>Queues a procedure's notification in this member's own outbox, which outlasts a restart of the agent.</summary>
+    public CommandResult Announce(ProcedureNoticeCommand command)
+    {
+        if (_readModel.First is null) return Api.CommandPreview.JournalNotRead;
+        var kind = command.HasFailed ? NotificationKind.Alarm : NotificationKind.Info;
+        var notice = NoticeOfNow(kind, NotificationNames.Procedure, PlainText.Short(command.Text, MaxProcedureText));
+        _outbox.Put([notice], _readModel.Now!.State.Config.Notify.Keys);
+        return new(true, "the notification is queued");
     }
 
     /// <summary>Ends the tests under way, and with them their commands. The next agent learns what was notified.</summary>
@@ -72,6 +83,12 @@ public sealed class NotificationModule : IDisposable
     {
         _stopping.Cancel();
         _notified.Save(_coordinator.Told);
+    }
+
+    private Notice NoticeOfNow(NotificationKind kind, string name, string text)
+    {
+        var now = DateTimeOffset.UtcNow;
+        return new($"{name}/{_who.Name}@{now.ToUnixTimeMilliseconds()}", _who.Cluster, _who.Name.Value, kind, name, text, now);
     }
 
     private async Task<(bool Taken, string Says)> TryAsync(string target, NotifyConfig channel, Notice notice)

@@ -15,6 +15,9 @@ public sealed class NotificationSender(IReadOnlyDictionary<string, Secret> secre
 
     private readonly ConcurrentDictionary<(string Target, string Address), (RefusedRecipient Recipient, long At)> _rejected = [];
 
+    /// <summary>The channel that needs the other members.</summary>
+    internal LocalMailChannel? LocalMail { get; init; }
+
     /// <summary>The recipients of these channels whose last mail was refused permanently while others got it.</summary>
     public IEnumerable<(string Target, RefusedRecipient Recipient)> Rejected(IReadOnlyDictionary<string, NotifyConfig> channels) =>
         from rejected in _rejected
@@ -33,6 +36,9 @@ public sealed class NotificationSender(IReadOnlyDictionary<string, Secret> secre
         {
             case "mail":
                 return Remember(target, channel, await MailChannel.SendAsync(channel, own, notice, cancel));
+            case NotifyConfig.LocalMail when LocalMail is not null:
+                await LocalMail.SendAsync(notice, cancel);
+                return [];
             case "webhook":
                 await WebhookChannel.SendAsync(channel, own, notice, cancel);
                 return [];

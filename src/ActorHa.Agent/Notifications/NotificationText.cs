@@ -69,13 +69,15 @@ public static class NotificationText
         NotificationKind.Repeat => "still ALARM",
         NotificationKind.End => "resolved",
         NotificationKind.Recovery => "recovered",
+        NotificationKind.Info => "info",
         _ => "test",
     };
 
     private static string NextStep(Notice notice) => notice switch
     {
         { Name: NotificationNames.Recovery } => "For the details, run: actorha history --evidence",
-        { Name: NotificationNames.VmDown } => "To see why, run: actorha status",
+        { Name: NotificationNames.VmDown } or { Name: NotificationNames.Procedure, Kind: NotificationKind.Alarm } =>
+            "To see why, run: actorha status",
         { Name: not NotificationNames.Summary, Kind: NotificationKind.Alarm or NotificationKind.Repeat } =>
             $"To see what to do, run: actorha alarm {notice.Name}",
         _ => "To check the cluster, run: actorha status",

@@ -80,8 +80,9 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
     /// <summary>Whether nothing more will be reported.</summary>
     public bool IsOver(ClusterState state) => Vms.Count == 0 && !HasMoreToStop(state);
 
+    /// <summary>The self-test reports on its own guest.</summary>
     private static bool IsWanted(ClusterState state, VmName vm) =>
-        !state.IsObserving && state.Config.Vms.ContainsKey(vm) && state.Vm(vm).Wanted;
+        vm.Value != Ports.Api.SelfTestRequest.Guest && !state.IsObserving && state.Config.Vms.ContainsKey(vm) && state.Vm(vm).Wanted;
 
     /// <summary>Where a VM runs. One whose probes do not answer, or whose host is about to be fenced, does not count.</summary>
     private static MemberName? HostOf(ClusterState state, VmName vm)

@@ -22,6 +22,7 @@ public sealed class ClusterReadModel
     private long _entryBytes;
     private DecisionSnapshot? _now;
     private DecisionSnapshot? _first;
+    private volatile bool _hasHadQuorum;
 
     /// <summary>The newest snapshot; null before the decision loop's first run.</summary>
     public DecisionSnapshot? Now => Volatile.Read(ref _now);
@@ -31,6 +32,9 @@ public sealed class ClusterReadModel
 
     /// <summary>The state when this agent had first read the whole journal, before it recorded anything; null until then.</summary>
     public DecisionSnapshot? First => Volatile.Read(ref _first);
+
+    /// <summary>Whether this agent has ever had a quorum after it had read the whole journal.</summary>
+    public bool HasHadQuorum => _hasHadQuorum;
 
     /// <summary>The newest configurations that were stored whole, with their texts; oldest first.</summary>
     public IReadOnlyList<ConfigurationApplied> Configurations()
@@ -45,6 +49,7 @@ public sealed class ClusterReadModel
     {
         Volatile.Write(ref _now, snapshot);
         if (hasRead && _first is null) Volatile.Write(ref _first, snapshot);
+        if (hasRead && snapshot.View.Quorate) _hasHadQuorum = true;
     }
 
     /// <summary>Keeps an entry.</summary>
@@ -95,6 +100,12 @@ public sealed class ClusterReadModel
     public IReadOnlyList<CachedJournalEntry> Entries(long? after, int limit)
     {
         lock (_lock) return after is { } a ? [.. _entries.Where(e => e.Entry.Index > a).Take(limit)] : [.. _entries.TakeLast(limit)];
+    }
+
+    /// <summary>All entries that are in memory, oldest first.</summary>
+    public IReadOnlyList<JournalEntry> NewestEntries()
+    {
+        lock (_lock) return [.. _entries.Select(cached => cached.Entry)];
     }
 
     /// <summary>Replaces the set of older entries that are kept because the state refers to them.</summary>

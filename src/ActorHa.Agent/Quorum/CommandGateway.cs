@@ -56,5 +56,6 @@ public sealed class CommandGateway(TimeSpan? timeout = null)
         new(answer.Accepted, answer.Because, answer is { Accepted: true, Index: > 0 } ? answer.Index : null)
         {
             NeedsRestart = answer.NeedsRestart,
+            IsTemporary = answer.IsTemporary,
         };
 }

@@ -29,6 +29,7 @@ public sealed class DecisionModule : IDisposable
             fencing.Traps, agent.Logs)
         {
             Guests = vms.Guests,
+            WhyStarted = vm => StartReasons.Of(vm, agent.ReadModel.NewestEntries()),
         };
         fencing.OnDevicesChanged = _workers.CheckFencing;
         var seen = new JournalHeadFile(agent.Settings.StateDir);

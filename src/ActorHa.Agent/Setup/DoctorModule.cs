@@ -22,7 +22,8 @@ public static class DoctorModule
     public static void Register(AgentContext agent, ClusterModule cluster, VmModule vms)
     {
         IReadOnlyList<FindingDto>? findings = null;
-        cluster.LocalStatus.Findings = () => findings is null ? null : [.. findings, .. vms.QuorumDevice?.Findings ?? []];
+        cluster.LocalStatus.Findings = () =>
+            findings is null ? null : [.. findings, .. vms.QuorumDevice?.Findings ?? [], .. UnfinishedProcedures.On(agent.Who.Name.Value)];
         var card = new Lazy<string?>(() => InterfaceOf(agent.Settings.Heartbeat.Listen.Address));
         agent.Jobs.Add("machine checks", async stop =>
         {
@@ -47,11 +48,10 @@ public static class DoctorModule
                 Unfenced = [.. view.Protections.Where(check => !check.Value.Ready).Select(check => check.Key)],
                 IsObserving = state.IsObserving,
             };
-            var waiting = machine.IsHost ? Foresight.IfLost(state, view, self).Select(vm => WouldWait(vm.Key, self, vm.Value)) : [];
             var storage = Delays(state, self).Concat(DiskWarnings.OfStoppedVms(state, view));
             var grown = MemoryChecks.GrownVms(state.Config, view.Described.Values);
             cluster.LocalStatus.Bridges = GuestBridges.Of(machine);
-            findings = [.. waiting, .. storage, .. grown, .. DeviceWarnings(view), .. Trust(agent, state), .. MachineChecks.Run(machine)];
+            findings = [.. storage, .. grown, .. DeviceWarnings(view), .. Trust(agent, state), .. MachineChecks.Run(machine)];
         }
     }
 
@@ -86,17 +86,10 @@ public static class DoctorModule
             host.Value,
             IsSerious: false,
             $"{UnprotectedGuests.List([.. vms])} would fail over late: {vms.Key.Reason}",
-            $"{vms.Key.Remedy} (docs/storage.md)");
+            vms.Key.Remedy);
 
     private static IEnumerable<FindingDto> DeviceWarnings(View v) =>
         from check in v.Protections
         from warning in check.Value.Warnings
         select new FindingDto("fence-device", check.Key.Value, IsSerious: false, warning, "change that on the device");
-
-    private static FindingDto WouldWait(VmName vm, MemberName host, string why) => new(
-        "failover",
-        vm.Value,
-        IsSerious: true,
-        $"it would not run again if {host} failed: {why}",
-        "add memory, make less important VMs preemptible, or set failover = no for it");
 }

@@ -54,6 +54,7 @@ internal static class ForecastCommand
     private static string Outcome(VmForecastDto vm)
     {
         var outcome = vm.Target is null ? "stays down" : $"runs on {vm.Target} after {vm.Seconds:0.0} s";
-        return vm.Reason.Length == 0 ? outcome : $"{outcome}: {vm.Reason}";
+        var fix = vm.Fix is null ? "" : $" (fix: {vm.Fix})";
+        return vm.Reason.Length == 0 ? outcome : $"{outcome}: {vm.Reason}{fix}";
     }
 }

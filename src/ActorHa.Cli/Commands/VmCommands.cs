@@ -20,12 +20,11 @@ internal static class VmCommands
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation if it may run outside the cluster" };
         var start = new Command("start", "Start a VM on a host with enough free memory") { started, copy, yes };
         var stop = new Command("stop", "Stop a VM and keep it stopped") { stopped, force };
-        act(start, (call, parsed) => parsed.GetValue(copy) is { } host
-            ? call.SendAsync(ApiContract.UseCopy, new UseCopyCommand(parsed.GetRequiredValue(started), host, call.Terminal.Operator))
-            : StartAsync(call, parsed.GetRequiredValue(started), parsed.GetValue(yes)));
-        act(stop, (call, parsed) =>
-            call.SendAsync(
-                ApiContract.Vm, Order(call, parsed.GetRequiredValue(stopped), VmAction.Stop) with { Force = parsed.GetValue(force) }));
+        act(start, ForVm(started, (call, parsed, vm) => parsed.GetValue(copy) is { } host
+            ? call.SendAsync(ApiContract.UseCopy, new UseCopyCommand(vm, host, call.Terminal.Operator))
+            : StartAsync(call, vm, parsed.GetValue(yes))));
+        act(stop, ForVm(stopped, (call, parsed, vm) =>
+            call.SendAsync(ApiContract.Vm, Order(call, vm, VmAction.Stop) with { Force = parsed.GetValue(force) })));
         var group = new Command("vm", "List, add, release, start, stop and move VMs");
         foreach (var command in Guests.GuestCommands.Make(act).Concat([start, stop, Move(act), .. Checks(act, pause)]))
             group.Subcommands.Add(command);
@@ -71,15 +70,15 @@ internal static class VmCommands
             var hasMore = result.GetValue(host) is not null || new[] { live, offline, wait, force }.Any(result.GetValue);
             if (result.GetValue(cancel) && hasMore) result.AddError("--cancel takes only the VM");
         });
-        act(move, (call, parsed) =>
+        act(move, ForVm(vm, (call, parsed, name) =>
         {
-            var order = Order(call, parsed.GetRequiredValue(vm), parsed.GetValue(cancel) ? VmAction.CancelMove : VmAction.Move);
+            var order = Order(call, name, parsed.GetValue(cancel) ? VmAction.CancelMove : VmAction.Move);
             if (order.Action == VmAction.CancelMove) return call.SendAsync(ApiContract.Vm, order);
             bool? isLive = parsed.GetValue(live) || parsed.GetValue(offline) ? parsed.GetValue(live) : null;
             order = order with { Target = parsed.GetValue(host), Live = isLive, Force = parsed.GetValue(force) };
             var waits = parsed.GetValue(wait) || call.Terminal.OutputIsTerminal;
             return waits || isLive == true ? new MoveWatcher(call, order, waits).RunAsync() : call.SendAsync(ApiContract.Vm, order);
-        });
+        }));
         return move;
     }
 
@@ -88,17 +87,22 @@ internal static class VmCommands
         var (paused, resumed) = (Vm(), Vm());
         var pause = new Command("pause-checks", "Pause a VM's health checks, as for updates inside its guest") { paused, length };
         var resume = new Command("resume-checks", "End that pause") { resumed };
-        act(pause, (call, parsed) =>
+        act(pause, ForVm(paused, (call, parsed, vm) =>
         {
             Hocon.Units.TryDuration(parsed.GetValue(length) ?? "1h", out var time);
-            return SendAsync(call, parsed.GetRequiredValue(paused), (long)time.TotalSeconds);
-        });
-        act(resume, (call, parsed) => SendAsync(call, parsed.GetRequiredValue(resumed), null));
+            return SendAsync(call, vm, (long)time.TotalSeconds);
+        }));
+        act(resume, ForVm(resumed, (call, _, vm) => SendAsync(call, vm, null)));
         return [pause, resume];
 
         static Task<int> SendAsync(CommandContext call, string vm, long? seconds) =>
             call.SendAsync(ApiContract.PauseChecks, new PauseChecksCommand(vm, seconds, call.Terminal.Operator));
     }
+
+    /// <summary>An action that gets the name of the VM which its argument means.</summary>
+    private static Func<CommandContext, ParseResult, Task<int>> ForVm(
+        Argument<string> vm, Func<CommandContext, ParseResult, string, Task<int>> action) =>
+        async (call, parsed) => await action(call, parsed, await Guests.GuestList.NameOfAsync(call, parsed.GetRequiredValue(vm)));
 
     private static Argument<string> Vm() => new("VM") { Description = "VM name" };
 

@@ -22,6 +22,23 @@ internal static class GuestList
         return ExitCodes.Ok;
     }
 
+    /// <summary>The name of the VM that a word means. That is the word itself, unless it is only one guest's name in Proxmox VE.</summary>
+    public static async Task<string> NameOfAsync(CommandContext call, string word)
+    {
+        try
+        {
+            var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
+            if (status.Vms.Any(vm => vm.Name == word)) return word;
+            var matches = (await GetAsync(call)).Where(guest => word == guest.Alias || word == guest.Name).ToList();
+            return matches is [var only] ? only.Name : word;
+        }
+        catch (Exception e) when (e is BadRequestException or NoAnswerException)
+        {
+            // The command itself says what is wrong.
+            return word;
+        }
+    }
+
     /// <summary>Names the unmanaged guests that run on a host, before a person is asked whether to cut its power.</summary>
     public static async Task WarnOfUnmanagedAsync(CommandContext call, string host)
     {
@@ -45,20 +62,11 @@ internal static class GuestList
         if (guests.Count == 0) return ["no guests"];
         var rows = guests.Select(guest => new[]
         {
-            guest.Name, ProxmoxGuestKind.Of(guest.Driver) is not null ? $"{guest.Driver} {guest.Id}" : guest.Driver, guest.Host ?? "-",
-            guest.State ?? (guest.Running ? "running" : "stopped"), ProtectionOf(guest), guest.Reason,
+            guest.Names, ProxmoxGuestKind.Of(guest.Driver) is not null ? $"{guest.Driver} {guest.Id}" : guest.Driver, guest.Host ?? "-",
+            guest.State ?? (guest.Running ? "running" : "stopped"), guest.ProtectionName, guest.Explanation,
         });
         var table = TextTable.Lines([["GUEST", "DRIVER", "HOST", "STATE", "PROTECTION", "REASON"], .. rows]);
         var isOpen = guests.Any(guest => guest is { Managed: false, Protection: GuestProtection.Unprotected });
         return isOpen ? [.. table, "", UnprotectedGuests.Advice] : table;
     }
-
-    /// <summary>The JSON also says "unprotected" of an unmanaged guest, and "ignored" of a managed one that is not to fail over.</summary>
-    private static string ProtectionOf(ListedGuestDto guest) => guest switch
-    {
-        { Protection: GuestProtection.Protected } => "protected",
-        { Managed: true } => "unprotected",
-        { Protection: GuestProtection.Ignored } => "ignored",
-        _ => "unmanaged",
-    };
 }

@@ -17,7 +17,7 @@ internal sealed class ProcedureProgressFile<T> : IDisposable where T : class
     /// <exception cref="ProcedureException">Another procedure is running here.</exception>
     public ProcedureProgressFile(Terminal terminal, string name)
     {
-        var folder = Directory.CreateDirectory(terminal.Host.At("/var/lib/actorha")).FullName;
+        var folder = Directory.CreateDirectory(terminal.Host.At(UnfinishedProcedures.Folder)).FullName;
         _path = Path.Combine(folder, $"{name}.json");
         try
         {

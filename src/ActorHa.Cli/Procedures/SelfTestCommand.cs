@@ -57,6 +57,7 @@ internal sealed class SelfTestCommand
         var results = new SelfTestResults();
         using var hangUp = new HangUpWatcher(cluster.Call);
         cluster = new(hangUp.Call);
+        await ProcedureNotices.SendAsync(cluster.Call, $"{terminal.Operator} has begun a self-test");
         var (code, verdict) = await TestAsync(new(hangUp.Call with { Cancel = hangUp.Interrupted }), file.Save(plan), results);
         foreach (var line in results.Report(inventory)) await report.WriteLineAsync(line);
         await report.FlushAsync(CancellationToken.None);
@@ -64,6 +65,8 @@ internal sealed class SelfTestCommand
         var afterInterruption = new ClusterOperator(cluster.Call with { Cancel = CancellationToken.None });
         var isClean = await CleanUpAsync(cancel.IsCancellationRequested ? afterInterruption : cluster, plan, file);
         foreach (var line in (string[])["", .. results.Table(), "", verdict, .. untested]) cluster.Print(line);
+        var rest = isClean ? "" : " Its clean-up is not complete.";
+        await ProcedureNotices.SendAsync(cluster.Call, verdict + rest, hasFailed: code == ExitCodes.Refused || !isClean);
         return code == ExitCodes.Ok && !isClean ? ExitCodes.Refused : code;
     }
 

@@ -47,16 +47,20 @@ internal sealed class UpdateCommand
         if (!isAgreed) return ExitCodes.Bad;
         try
         {
+            if (!isAfterReboot) await ProcedureNotices.SendAsync(cluster.Call, $"{terminal.Operator} is updating the hosts");
             await update.RunAsync(progress, isAfterReboot);
+            if (file.Read() is null) await ProcedureNotices.SendAsync(cluster.Call, "the update has finished");
             return ExitCodes.Ok;
         }
         catch (OperationCanceledException)
         {
             await terminal.Error.WriteLineAsync($"actorha: the update is interrupted. {HowToGoOn}");
+            await ProcedureNotices.SendAsync(cluster.Call, "the update was interrupted", hasFailed: true);
             return ExitCodes.NoAnswer;
         }
         catch (Exception e) when (ProcedureException.IsClusterFailure(e))
         {
+            await ProcedureNotices.SendAsync(cluster.Call, $"the update has stopped: {e.Message}", hasFailed: true);
             throw new ProcedureException($"the update has stopped: {e.Message}. {HowToGoOn}");
         }
     }

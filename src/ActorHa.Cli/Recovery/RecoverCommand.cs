@@ -1,4 +1,5 @@
 using ActorHa.Cli.Commands;
+using ActorHa.Cli.Procedures;
 using ActorHa.Cli.Setup;
 using ActorHa.Configuration;
 using ActorHa.Core;
@@ -118,6 +119,7 @@ internal sealed class RecoverCommand(CommandContext call, SetupMachine machine)
     private async Task<int> WaitForGuestsAsync(ClusterState s, MemberName self)
     {
         await machine.StartAgentAsync();
+        await ProcedureNotices.SendAsync(call, $"{call.Terminal.Operator} has recovered the cluster on {self} alone");
         if (s.IsObserving || s.Maintenance is not null)
         {
             machine.Print(s.IsObserving
@@ -132,6 +134,9 @@ internal sealed class RecoverCommand(CommandContext call, SetupMachine machine)
         var down = await WatchAsync(StartTimeout);
         foreach (var vm in down)
             machine.Print($"{vm.Name} is not running: {(string.IsNullOrEmpty(vm.Reason) ? "see actorha history" : vm.Reason)}");
+        var result = down.Count == 0 ? "all guests run" : $"{UnprotectedGuests.List(down.ConvertAll(vm => vm.Name))} did not start";
+        var next = $"nothing can fail over until you replace {string.Join(" and ", LostMembers.InOrderOfReplacement(s))}";
+        await ProcedureNotices.SendAsync(call, $"the recovery has ended: {result}; {next}", hasFailed: down.Count > 0);
         return down.Count == 0 ? ExitCodes.Ok : ExitCodes.NeedsAttention;
     }
 

@@ -45,6 +45,12 @@ internal sealed record InitOptions
     /// <summary>Whether the members serve the dashboard: yes or no.</summary>
     public string? Dashboard { get; init; }
 
+    /// <summary>Where notifications go: see <see cref="InitNotifyQuestion"/>.</summary>
+    public string? Notify { get; init; }
+
+    /// <summary>As <c>HOST:PORT</c>.</summary>
+    public string? MailServer { get; init; }
+
     /// <summary>Whether the hosts mask systemd's sleep targets: yes or no.</summary>
     public string? DisableSleep { get; init; }
 
@@ -123,7 +129,7 @@ internal sealed class InitAnswers(Terminal terminal, bool asks)
         if (!asks) throw new BadRequestException($"a password is missing ({question}): give --fence-password-file, or put it into {file}");
         terminal.Out.Write($"{question}: ");
         terminal.Out.Flush();
-        if (terminal.In != Console.In) return ReadLine();
+        if (!terminal.IsConsole) return ReadLine();
         var typed = new StringBuilder();
         for (ConsoleKeyInfo key; (key = Console.ReadKey(intercept: true)).Key != ConsoleKey.Enter;)
         {

@@ -88,6 +88,7 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
         if (choices.InstallsHook) Say("The hook is installed when observe mode ends: Proxmox VE then asks before it starts a VM.");
         if (choices.HasDashboard) Say($"Each member serves a read-only dashboard on port {DashboardSettings.UsualPort}, with a password.");
         if (choices.DisablesSleep) Say("Sleep is disabled on each host (systemctl mask), because a host that can sleep cannot be fenced.");
+        Say(InitNotifyQuestion.Describe(config));
         foreach (var note in choices.Plan.Notes) Say($"Note: {note}");
         foreach (var line in InitWatchdogQuestion.Consequences(config).Concat(OfWitness(choices))) Say(line);
         var needsWatchdog = config.Hosts.GetValueOrDefault(new(choices.Self.Name))?.Watchdog is not null;

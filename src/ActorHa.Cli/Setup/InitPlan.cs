@@ -54,6 +54,7 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         if (hasChoice && !answers.AssumeYesOrNo(options.WitnessFences, "--witness-fences", share, usual: true))
             text += "\ncluster.policies.witness-fences = no\n";
         if (draft.HasClearableMmp && !options.NoVms) text = ClearMmpPrompt.Offer(text, Generated(text), answers, choices.Notes.Add);
+        text += InitNotifyQuestion.Ask(host, isProxmox, options, answers);
         var notes = report.Findings.Where(f => !options.NoVms && f.Fate is ImportFindingKind.Unsafe or ImportFindingKind.LeftOut)
             .Select(f => f.Text);
         return new(text, Generated(text), members, [.. choices.Notes, .. notes]);

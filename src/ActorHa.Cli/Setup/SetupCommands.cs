@@ -27,19 +27,21 @@ internal sealed class SetupCommands(Action<Command, Func<CommandContext, ParseRe
         var dashboard = Text("--dashboard", "ANSWER", "Serve the dashboard on every member: yes, or no (default with --yes)");
         var sleep = Text("--disable-sleep", "ANSWER", "Mask systemd's sleep targets on each host: yes, or no (default with --yes)");
         var fences = Text("--witness-fences", "ANSWER", "Give the witness the fence passwords: yes (default) or no");
+        var notify = Text("--notify", "TARGET", $"Where notifications go: {InitNotifyQuestion.Form} (default on Proxmox VE: local-mail)");
+        var server = Text("--mail-server", "HOST:PORT", "The mail server for that address");
         var adopt = new Option<bool>("--adopt") { Description = "Move this member from an installation by hand to the package" };
         var key = FileArguments.Option("--ca-key", "FILE", "With --adopt: the CA's key, to renew certificates and add members");
         var yes = Yes();
         var command = new Command("init", "Create a cluster on its first host, and print a join command for each other member")
         {
             name, hosts, witness, memory, fence, watchdog, address, user, password, plugs, config, noVms, hook, dashboard, sleep,
-            fences, adopt, key, yes,
+            fences, notify, server, adopt, key, yes,
         };
         command.Validators.Add(result =>
         {
             bool Has(Option option) => result.GetResult(option) is { Implicit: false };
             if (Has(key) && !Has(adopt)) result.AddError("--ca-key needs --adopt");
-            Option[] generated = [name, memory, fence, watchdog, address, user, plugs, noVms, fences];
+            Option[] generated = [name, memory, fence, watchdog, address, user, plugs, noVms, fences, notify, server];
             if (Has(config) && generated.FirstOrDefault(Has) is { } ignored)
                 result.AddError($"{ignored.Name} cannot be used with --config");
         });
@@ -63,6 +65,8 @@ internal sealed class SetupCommands(Action<Command, Func<CommandContext, ParseRe
                 Dashboard = parsed.GetValue(dashboard),
                 DisableSleep = parsed.GetValue(sleep),
                 WitnessFences = parsed.GetValue(fences),
+                Notify = parsed.GetValue(notify),
+                MailServer = parsed.GetValue(server),
                 Yes = parsed.GetValue(yes),
             }));
         return command;

@@ -16,6 +16,11 @@ internal static class StatusView
     {
         var canvas = terminal.Canvas();
         var now = terminal.Clock.GetUtcNow();
+        if (status.Starting)
+        {
+            Line(canvas, $"STARTING: {status.WhyUnhealthy()}", Odd);
+            return;
+        }
         if (status.Situation is { } situation) Situation(canvas, situation);
         if (status.Observing) Line(canvas, "OBSERVE MODE: nothing is started, stopped or fenced until actorha protect", Odd);
         if (status.GivingBack is [_, ..] hosts) Line(canvas, $"still giving VMs back: {string.Join(", ", hosts)}", Odd);
@@ -30,6 +35,8 @@ internal static class StatusView
         }
         foreach (var member in status.Members.Where(m => m.Role == "host" && m.Protection is not { Ready: true }))
             Line(canvas, $"{ProtectionView.Headline(member)}: {member.Protection?.Detail ?? "fencing was never checked"}", Bad);
+        foreach (var procedure in UnfinishedProcedures.Of(status.Site))
+            Line(canvas, $"{procedure.Subject}: {procedure.Problem} ({procedure.Fix})", Odd);
         if (UnprotectedGuests.Of(status.Members) is [_, ..] guests)
             Line(canvas, $"UNMANAGED GUESTS: {UnprotectedGuests.List(guests)} (see actorha vm list)", Odd);
         foreach (var alarm in status.Alarms.Concat(status.Site?.Alarms ?? []))
@@ -124,7 +131,7 @@ internal static class StatusView
     private static Text Fencing(MemberDto m)
     {
         if (m.Role != "host") return Cell("-");
-        return m.Protection is { Ready: true } ? Cell("ready", Good) : Cell("NOT READY", Bad);
+        return m.Protection is { Ready: true } ? Cell(MemberStatusText.ReadinessOf(m), Good) : Cell("NOT READY", Bad);
     }
 
     private static void Vms(IAnsiConsole canvas, StatusDto status, DateTimeOffset now)

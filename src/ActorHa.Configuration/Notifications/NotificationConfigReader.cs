@@ -11,6 +11,7 @@ internal static class NotificationConfigReader
     private static readonly Dictionary<string, Func<string, Section, ConfigWarnings, IEnumerable<(string, string)>>> Channels = new()
     {
         ["command"] = (_, section, _) => Command(section),
+        [NotifyConfig.LocalMail] = (_, _, _) => [],
         ["mail"] = (_, section, doubts) => Mail(section, doubts),
         ["webhook"] = Webhook,
     };

@@ -35,7 +35,8 @@ public static class ConfirmCommand
         if (peer.Power == Power.On) return Decision.Refused($"the fence device reports that {c.Host} is on: remove its power first");
         if (ReaderBeside(s, v, c.Host) is { } reader)
             return Decision.Refused($"{v.Self} does not read the fence device, {reader} does: confirm it there");
-        if (WhyItMayLive(s, v, c.Host, request) is { } sign) return Decision.Refused(sign);
+        if (WhyItMayLive(s, v, c.Host, request) is { } sign)
+            return Decision.Refused(sign, isTemporary: peer.Verdict is Verdict.Silent or Verdict.PoweredOff);
 
         var stated = new Proof(Proof.Person, [$"{c.Operator} states that the power of {c.Host} is physically removed", peer.Evidence]);
         var fenced = ImmutableArray.Create<Event>(new HostFenced(request.Number, c.Host, request.Incarnation, stated));
@@ -71,7 +72,7 @@ public static class ConfirmCommand
         var peer = v.Peer(host);
         if (peer.HeardAt is { } at && v.Now - at < ConfirmSilence)
             return $"{host} was heard {Seconds(v.Now - at)} ago: refused within {Seconds(ConfirmSilence)} of a sign of life"
-                + $" (try again in {Math.Ceiling((ConfirmSilence - (v.Now - at)).TotalSeconds):0} s)";
+                + $" ({Math.Ceiling((ConfirmSilence - (v.Now - at)).TotalSeconds):0} s are left)";
         // A running host withdraws the request once no power-off command can take effect. If it has disputed the request, it is challenged
         // again first.
         var spoke = v.SinceLearned(s.Host(host).Spoke);

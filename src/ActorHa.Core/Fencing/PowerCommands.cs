@@ -36,7 +36,13 @@ internal static class PowerCommands
         var isOn = c.Host == v.Self || v.Peer(c.Host).Verdict == Verdict.Alive;
         if (isOn && s.Config.Hosts.ContainsKey(c.Host) && !s.Host(c.Host).IsClosed) return Decision.Already($"{c.Host} is alive");
         if (!v.MayFence(s)) return Decision.NotHere(PowerRules.NoDevices);
-        if (PowerRules.WhyNot(s, v, c.Host) is { } why) return Decision.Refused(why);
+        if (PowerRules.WhyNot(s, v, c.Host) is { } why)
+        {
+            // A host that is proven off waits only for its failover, and for the hypervisor to move its guests' configurations.
+            var isProvenOff = s.Host(c.Host) is { IsLiving: false, IsClosed: false, Joined.Number: > 0 };
+            var hasDevice = s.Config.Hosts.GetValueOrDefault(c.Host) is { Fencing.IsEmpty: false };
+            return Decision.Refused(why, isTemporary: isProvenOff && hasDevice && s.Maintenance is null);
+        }
         var wait = Math.Ceiling(PendingPowerOff.Left(s, v, c.Host).TotalSeconds);
         var when = wait > 0 ? $" in {wait:0} s, after the last power-off command" : "";
         var unanswered = Math.Ceiling(PowerOffLifetime.Left(s, v, c.Host).TotalSeconds);

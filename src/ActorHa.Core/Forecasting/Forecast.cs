@@ -29,6 +29,15 @@ public sealed record ForecastFacts(IReadOnlyCollection<MemberName> Voters)
 /// <param name="IsIntended">It would not run because it is configured so: without failover, preemptible, or by a strict rule.</param>
 public sealed record VmForecast(VmName Vm, MemberName? Target, string Reason, bool IsIntended = false)
 {
+    /// <summary>The <see cref="Fix"/> of a VM that may run on only one host.</summary>
+    public const string FixForOneHost = "add a host to its list, or set failover = no";
+
+    /// <summary>The kind of wait, if it would not run.</summary>
+    public WaitKind Wait { get; init; }
+
+    /// <summary>What an operator can do so that it would run; null if it would, or is not meant to.</summary>
+    public string? Fix { get; init; }
+
     /// <summary>The VMs whose start it would wait for.</summary>
     public IReadOnlyList<VmName> After { get; init; } = [];
 
@@ -102,9 +111,7 @@ public static class Forecast
     private static (string? WhyNot, TimeSpan? WatchdogWait) ProofOf(
         ClusterState s, View v, MemberName host, ForecastFacts facts, bool isObserving)
     {
-        var fault = facts.FenceFault(host);
-        if (v.Protections.GetValueOrDefault(host) is { Ready: false } check) fault = check.Detail;
-        if (Arming.WhyNot(s, host) is { Length: > 0 } unarmed) fault = unarmed;
+        var fault = FenceReadiness.WhyNot(s, v, host, facts.FenceFault(host));
         var needsBoth = WatchdogRules.NeedsTwo(s, host);
         var needsWatchdog = needsBoth || fault is not null;
         var hasWatchdog = s.Config.Hosts[host].Watchdog is not null;

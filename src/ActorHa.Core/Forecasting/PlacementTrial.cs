@@ -76,17 +76,23 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
     {
         var plan = PlanBuilder.Build(_s, usable);
         List<Event> events = [];
+        Dictionary<string, VmAssigned> takenDisks = [];
         var epoch = _s.LastEpoch;
-        foreach (var (vm, target, reason) in plan.Placed)
+        foreach (var placed in plan.Placed)
         {
-            var inUse = DiskAccess.WhyNotFree(_s, v, vm, events) ?? WhySearchWaits(vm);
+            var (vm, target, reason) = placed;
+            var disks = _s.Derived.Disks(v).NeededBy(vm).Names;
+            var withSameDisks = disks.Select(takenDisks.GetValueOrDefault).OfType<VmAssigned>();
+            var inUse = DiskAccess.WhyNotFree(_s, v, vm, withSameDisks) ?? WhySearchWaits(vm);
             if (target is not { } host || inUse is not null)
             {
-                Waits(vm, inUse ?? reason);
+                Waits(vm, inUse ?? reason, inUse is null ? placed.Kind : WaitKind.Other);
                 continue;
             }
             epoch = epoch.Next();
-            events.Add(new VmAssigned(vm, host, _s.Host(host).Joined, epoch));
+            var assigned = new VmAssigned(vm, host, _s.Host(host).Joined, epoch);
+            events.Add(assigned);
+            foreach (var disk in disks) takenDisks[disk] = assigned;
             if (facts.Lacks(host, vm) is not { } missing)
             {
                 var driver = _s.Config.Vms[vm].Capabilities;
@@ -101,7 +107,7 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
             }
             _notes[vm] = $"its start would fail on {host}, which lacks {missing}";
             events.Add(new VmReleased(vm, epoch, GaveUp: true));
-            Waits(vm, "");
+            Waits(vm, "", WaitKind.FailedEverywhere);
         }
         foreach (var (vm, other) in plan.Displaced)
         {
@@ -117,10 +123,22 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
         ? $"waits until the agent of {host} is back and has searched for it"
         : null;
 
-    private void Waits(VmName vm, string reason)
+    private void Waits(VmName vm, string reason, WaitKind kind)
     {
         var isIntended = !_s.Config.Vms[vm].Failover || _displaced.Contains(vm) || new Affinity(_s).Bars(vm, usable.Contains);
-        Record(new(vm, null, _notes.GetValueOrDefault(vm, reason), isIntended));
+        Record(new(vm, null, _notes.GetValueOrDefault(vm, reason), isIntended) { Wait = kind, Fix = isIntended ? null : FixOf(vm, kind) });
+    }
+
+    private string FixOf(VmName vm, WaitKind kind)
+    {
+        if (_notes.ContainsKey(vm)) return Runbook(AlarmKind.FailoverWouldFail);
+        if (_s.Vm(vm).Pin is not null) return Runbook(AlarmKind.LocalDisk);
+        if (_s.Config.Vms[vm].Hosts.Length == 1) return VmForecast.FixForOneHost;
+        if (kind == WaitKind.Memory) return "add memory, make less important VMs preemptible, or set failover = no for it";
+        if (kind == WaitKind.FailedEverywhere) return Runbook(AlarmKind.VmFailed);
+        return Runbook(_s.Vm(vm).Replication is null ? AlarmKind.VmWaits : AlarmKind.Replication);
+
+        static string Runbook(AlarmKind alarm) => $"actorha alarm {alarm.Name()}";
     }
 
     private void Record(VmForecast outcome)

@@ -9,6 +9,9 @@ namespace ActorHa.Core;
 /// <param name="Trouble">What an operator must know or do; empty if there is no problem.</param>
 public sealed record VmDescription(VmName Vm, long MemoryMb, MemberName? Home, string Trouble)
 {
+    /// <summary>The guest's name in the hypervisor, if that is not the VM's name.</summary>
+    public string? Alias { get; init; }
+
     /// <summary>The problem concerns only this host, which reports it wherever the VM runs.</summary>
     public bool IsOfThisHost { get; init; }
 

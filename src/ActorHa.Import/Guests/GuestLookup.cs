@@ -12,13 +12,15 @@ internal static class GuestLookup
     /// <exception cref="InvalidChangeException">An argument matches no guest, or several.</exception>
     public static List<ListedGuestDto> Named(IReadOnlyList<ListedGuestDto> guests, IEnumerable<string> words, bool managed)
     {
-        var byWord = guests.SelectMany(guest => new[] { guest.Name, guest.Id, guest.Key }.Select(word => (word, guest)))
+        var byWord = guests
+            .SelectMany(guest => new[] { guest.Name, guest.Alias ?? guest.Name, guest.Id, guest.Key }.Select(word => (word, guest)))
             .ToLookup(each => each.word, each => each.guest, StringComparer.OrdinalIgnoreCase);
         return [.. words.Select(word => One(word, [.. byWord[word].Distinct()])).Distinct()];
 
         ListedGuestDto One(string word, List<ListedGuestDto> fitting)
         {
             if (fitting.Exists(guest => guest.Managed == managed)) fitting.RemoveAll(guest => guest.Managed != managed);
+            if (fitting.Exists(guest => guest.Name == word)) fitting.RemoveAll(guest => guest.Alias == word);
             return fitting is [var one] ? one : throw new InvalidChangeException(PlainText.Of(fitting.Count == 0
                 ? $"there is no guest {word}: see actorha vm list (a new guest appears there within 10 s)"
                 : $"{word} names several guests: use one of {string.Join(", ", fitting.Select(guest => guest.Key))}"));

@@ -147,6 +147,15 @@ public static class ApiContract
     /// </summary>
     public const string NotifyTest = "/notify/test";
 
+    /// <summary>POST a <see cref="ProcedureNoticeCommand"/>. The notification is queued, and the answer does not wait for it.</summary>
+    public const string NotifyProcedure = "/notify/procedure";
+
+    /// <summary>An agent that is still starting does nothing for a request with this header, and answers <see cref="TooEarly"/>.</summary>
+    public const string WaitsHeader = "ActorHa-Waits";
+
+    /// <summary>The HTTP status that asks a waiting client to send its request again.</summary>
+    public const int TooEarly = 425;
+
     /// <summary>
     /// POST <see cref="HookRequestCommand"/> → <see cref="CommandResult"/>; accepted when the journal has granted the start.
     /// </summary>
@@ -180,6 +189,10 @@ public sealed record ApiProblem(string Error);
 /// <param name="Index">The journal entry; null when refused, or when nothing had to be changed.</param>
 public sealed record CommandResult(bool Accepted, string Because, long? Index = null)
 {
+    /// <summary>The reason for the refusal is expected to end by itself. Left out of the JSON otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsTemporary { get; init; }
+
     /// <summary>The member that decided the command, if the command was forwarded.</summary>
     public string? DecidedBy { get; init; }
 

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorHa.Ports.Api;
 
 /// <summary>Something that <c>actorha doctor</c> has found.</summary>
@@ -6,4 +8,9 @@ namespace ActorHa.Ports.Api;
 /// <param name="IsSerious">A VM is at risk, or would not fail over. Otherwise it is a warning.</param>
 /// <param name="Problem">A description of the problem.</param>
 /// <param name="Fix">The command or change that fixes it.</param>
-public sealed record FindingDto(string Check, string Subject, bool IsSerious, string Problem, string Fix);
+public sealed record FindingDto(string Check, string Subject, bool IsSerious, string Problem, string Fix)
+{
+    /// <summary>The guest that is unprotected for this reason. Left out of the JSON where there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Guest { get; init; }
+}

@@ -65,6 +65,10 @@ public sealed record HostForecastDto(string Host, string? Obstacle, string? Cave
 /// <param name="Intended">The VM would not run because it is configured so: without failover, or preemptible.</param>
 public sealed record VmForecastDto(string Vm, string? Target, double? Seconds, string Reason, bool Intended)
 {
+    /// <summary>The command or change with which the VM would run. Left out of the JSON where there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Fix { get; init; }
+
     /// <summary>How much of the VM's writes it would lose at most, by starting on a replica. Left out of the JSON otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? LossSeconds { get; init; }

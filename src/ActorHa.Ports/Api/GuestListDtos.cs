@@ -25,6 +25,34 @@ public sealed record ListedGuestDto(
     /// <summary>The <see cref="VmDto.StateName"/> of a managed guest. "lost" means that it may still be running.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? State { get; init; }
+
+    /// <summary>The command or change that removes the <see cref="Reason"/>. Left out of the JSON where there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Fix { get; init; }
+
+    /// <summary>The guest's name in Proxmox VE, if that is another, as after a rename. Left out of the JSON otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Alias { get; init; }
+
+    /// <summary>The name and the alias, as every list shows them.</summary>
+    [JsonIgnore]
+    public string Names => Alias is null ? Name : $"{Name} ({Alias})";
+
+    /// <summary>
+    /// The protection in a word. The JSON also says "unprotected" of an unmanaged guest, and "ignored" of one that is not to fail over.
+    /// </summary>
+    [JsonIgnore]
+    public string ProtectionName => this switch
+    {
+        { Protection: GuestProtection.Protected } => "protected",
+        { Managed: true } => "unprotected",
+        { Protection: GuestProtection.Ignored } => "ignored",
+        _ => "unmanaged",
+    };
+
+    /// <summary>The reason with its fix.</summary>
+    [JsonIgnore]
+    public string Explanation => Fix is null ? Reason : $"{Reason} (fix: {Fix})";
 }
 
 /// <summary>Whether a guest would be back after its host's death.</summary>

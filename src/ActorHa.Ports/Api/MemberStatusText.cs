@@ -37,6 +37,14 @@ public static class MemberStatusText
         _ => null,
     };
 
+    /// <summary>The state of a host's fencing in a few words. A check from before the host was last heard shows its age.</summary>
+    public static string ReadinessOf(MemberDto host)
+    {
+        if (host.Protection is not { Ready: true, AgeMs: var age }) return "not ready";
+        var isOld = host.Verdict is not ("alive" or "degraded" or "powered-off") && age > host.BeatAgeMs;
+        return isOld ? $"ready {age / 1000} s ago" : "ready";
+    }
+
     /// <summary>Whether a host can be fenced. Where its fencing is not ready, a watchdog may still reset it.</summary>
     public static string FencingOf(ProtectionDto? fencing) => fencing switch
     {

@@ -43,6 +43,10 @@ public sealed record OwnWordDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, bool>? Bridges { get; init; }
 
+    /// <summary>The names in Proxmox VE of the VMs that are called otherwise there; null = there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Aliases { get; init; }
+
     /// <summary>The member's clock; null before version 0.3.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? Clock { get; init; }

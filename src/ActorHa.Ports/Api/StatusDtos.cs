@@ -39,6 +39,10 @@ public sealed record StatusDto(
     /// <summary>The cluster is in observe mode: it switches, starts, stops and changes nothing.</summary>
     public bool Observing { get; init; }
 
+    /// <summary>The agent has just started, and has had no quorum yet. Left out of the JSON otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Starting { get; init; }
+
     /// <summary><c>actorha cluster stop</c> is in force. Left out of the JSON where it is not.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Stopped { get; init; }
@@ -170,6 +174,10 @@ public sealed record MemberDto(
     bool Off = false,
     FenceRequestDto? FenceRequest = null)
 {
+    /// <summary>The cluster was recovered without this member, which is not replaced yet. Left out of the JSON otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Excluded { get; init; }
+
     /// <summary>The guests on this host that the cluster does not manage. Left out of the JSON where none is recorded.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<UnmanagedGuestDto>? Unmanaged { get; init; }
@@ -334,6 +342,10 @@ public sealed record VmDto(
         { State: VmState.Assigned } and ({ Wanted: false } or { Move: not null }) => "stopping",
         _ => State.ToString().ToLowerInvariant(),
     };
+
+    /// <summary>The forecast, if the VM would find no other host although one is there. Left out of the JSON otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public VmForecastDto? IfHostFails { get; init; }
 
     /// <summary>The move or migration that is under way or waiting. Left out of the JSON where there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

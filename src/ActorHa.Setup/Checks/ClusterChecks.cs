@@ -36,7 +36,7 @@ public static class ClusterChecks
 
     private static readonly Func<CheckedCluster, IEnumerable<FindingDto>>[] All =
     [
-        LastHost, Alarms, Members, Fencing, Capacity, Hooks, Bridges, Clocks, Certificates, Versions, Notifications,
+        LastHost, Alarms, Members, Fencing, GuestChecks.Failover, Hooks, Bridges, Clocks, Certificates, Versions, Notifications,
         GuestChecks.Unprotected,
     ];
 
@@ -45,7 +45,7 @@ public static class ClusterChecks
     [
         .. All.SelectMany(check => check(cluster))
             .Where(finding => finding.IsSerious || !cluster.Config.Accepts(finding.Check, finding.Subject))
-            .Distinct()
+            .DistinctBy(finding => (finding.Check, finding.Subject, finding.Problem))
             .OrderByDescending(finding => finding.IsSerious),
     ];
 
@@ -60,12 +60,13 @@ public static class ClusterChecks
         ? [new("last-host", c.Status.Member, true, "it reaches no other member, so it starts no guest", $"bring one back. {advice}")]
         : [];
 
-    private static bool IsSerious(AlarmDto alarm) => alarm.Name is not ("not-in-site" or "late-beats" or "history-not-kept" or "slow-disk"
-        or "nobody-is-told" or "long-operation" or "many-entries" or "job-failing");
+    private static bool IsSerious(AlarmDto alarm) => !AlarmKinds.Named(alarm.Name).IsWarning();
 
     private static IEnumerable<FindingDto> Members(CheckedCluster c)
     {
-        foreach (var member in c.Site.Members)
+        // The alarm no-tolerance names the next step for a member that a recovery has left behind.
+        var lost = c.Status.Members.Where(member => member.Excluded).Select(member => member.Name).ToList();
+        foreach (var member in c.Site.Members.Where(member => !lost.Contains(member.Name)))
         {
             if (member.Version.Length == 0 && member.Word is null)
                 yield return new("member", member.Name, true, "it has not joined", $"actorha member add {member.Name}");
@@ -142,12 +143,6 @@ public static class ClusterChecks
         $"actorha standby on {host} --wait && actorha fence drill {host}{option}; actorha standby off {host}";
 
     private static string? WhyUnprotected(MemberDto host) => host.Protection is { Ready: false } protection ? protection.Detail : null;
-
-    /// <summary>Each host's agent reports what would wait if that host were lost; this adds VMs that have nowhere to go at all.</summary>
-    private static IEnumerable<FindingDto> Capacity(CheckedCluster c) => c.Config.Vms
-        .Where(vm => vm.Value is { Failover: true, Hosts.Length: 1 })
-        .Select(vm => new FindingDto(
-            "failover", vm.Key.Value, true, $"it may only run on {vm.Value.Hosts[0]}", "add a host to its list, or set failover = no"));
 
     private static IEnumerable<FindingDto> Hooks(CheckedCluster c) =>
         from member in c.Reports

@@ -59,7 +59,7 @@ public sealed class VmSupervisorActorTests : IDisposable
     private async Task<IActorRef> StartAsync(bool isRecordedAsRunning)
     {
         var lifecycle = new VmLifecycle(default, TimeSpan.FromSeconds(1)) { MayBeRecordedAsRunning = () => isRecordedAsRunning };
-        var props = Props.Create(() => new VmSupervisorActor(Mail, lifecycle, null!, _searcher, _quorum, new ListLogger()));
+        var props = Props.Create(() => new VmSupervisorActor(Mail, lifecycle, null!, _searcher, _quorum, _ => "", new ListLogger()));
         var supervisor = _stage.Start(props, "vm");
         await _searcher.NextAsync<SubscribeVmSupervisor>();
         return supervisor;

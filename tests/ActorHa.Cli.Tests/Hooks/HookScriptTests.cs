@@ -170,6 +170,8 @@ public sealed class HookScriptTests : IDisposable
         Assert.Equal((0, ""), await host.ProxmoxAsync(shell, "101", environment: ours));
         Assert.Equal((0, ""), await host.ProxmoxAsync(shell, "101", environment: [ours, ("PVE_MIGRATED_FROM", "rainbowdash")]));
         Assert.Equal(1, (await host.ProxmoxAsync(shell, "101", environment: ("ACTORHA_EPOCH", "7"))).Code);
+        var logged = await host.ProxmoxAsync(shell, "101", environment: [ours, ("ACTORHA_REASON", "$(id) %s")]);
+        Assert.Equal((0, "Started by ActorHa: $(id) %s\n"), logged);
         Assert.Equal((0, ""), await host.ProxmoxAsync(shell, "102"));
         foreach (var phase in new[] { "post-start", "pre-stop", "post-stop" })
             Assert.Equal((0, ""), await host.ProxmoxAsync(shell, "101", phase));

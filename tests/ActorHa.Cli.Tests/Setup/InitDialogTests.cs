@@ -9,7 +9,7 @@ namespace ActorHa.Cli.Tests.Setup;
 public sealed class InitDialogTests : IDisposable
 {
     private const string Members = "RainbowDash\npi.example.org\n", Password = TestMachine.Password;
-    private const string Ipmi = $"{Members}ipmi\nfencer\n192.0.2.21 192.0.2.22\nno\n";
+    private const string Ipmi = $"{Members}ipmi\nfencer\n192.0.2.21 192.0.2.22\nno\nnone\n";
     private const string Print = "abababababababababababababababababababababababababababababababab";
 
     private readonly TestMachine _machine = new();
@@ -24,11 +24,11 @@ public sealed class InitDialogTests : IDisposable
 
     /// <summary>The second host's join asks once for its guests, and protect once for confirmation.</summary>
     [Theory]
-    [InlineData($"{Members}Modular-Server\nchassis\n\n1 2\n")]
+    [InlineData($"{Members}Modular-Server\nchassis\n\n1 2\nnone\n")]
     [InlineData(Ipmi)]
-    [InlineData($"{Members}redfish\nfencer\n192.0.2.21,{Print} 192.0.2.22,{Print}\n\n")]
-    [InlineData($"{Members}shelly\n192.0.2.31,a8032ab12345 192.0.2.32,a8032ab12346\n")]
-    public async Task The_whole_set_up_takes_at_most_ten_answers(string typed)
+    [InlineData($"{Members}redfish\nfencer\n192.0.2.21,{Print} 192.0.2.22,{Print}\n\nnone\n")]
+    [InlineData($"{Members}shelly\n192.0.2.31,a8032ab12345 192.0.2.32,a8032ab12346\nnone\n")]
+    public async Task The_whole_set_up_takes_at_most_ten_answers_and_one_for_notifications(string typed)
     {
         const int ofGuestsAndProtect = 2;
         _machine.With("/sys/power/state", "freeze mem\n");
@@ -39,7 +39,7 @@ public sealed class InitDialogTests : IDisposable
         _machine.Files.Install(setup with { DisablesSleep = choices.DisablesSleep }, new("", ""));
         RemainingSetupSteps.DisableSleep(Terminal(input), mayAsk: true);
 
-        Assert.InRange(input.Lines + ofGuestsAndProtect, 1, 10);
+        Assert.InRange(input.Lines + ofGuestsAndProtect, 1, 11);
         Assert.Equal(["systemctl mask sleep.target suspend.target hibernate.target hybrid-sleep.target"], _run);
         Assert.Equal([TestMachine.Member("applejack", 11), self, TestMachine.Member("pi", 13)], choices.Plan.Members);
         Assert.All(choices.Passwords.Values, password => Assert.Equal(Password, password));
@@ -47,9 +47,28 @@ public sealed class InitDialogTests : IDisposable
     }
 
     [Fact]
+    public async Task The_question_for_notifications_has_no_default_and_takes_only_what_can_work()
+    {
+        var typed = Ipmi.Replace("none\n", "\nlocal-mail\na\"@example.org\nann@example.org\nmail.example.org\nmail.example.org:25\n");
+        var choices = await RunAsync(new StringReader($"{typed}{Password}\ny\n"), triesDevices: false);
+        var mail = Assert.Single(choices!.Plan.Config.Notify).Value;
+        Assert.Equal(("mail.example.org:25", "ann@example.org"), (mail.Options["server"], mail.List("to").Single()));
+    }
+
+    [Theory]
+    [InlineData(true, "cluster.notify.root { by = local-mail }")]
+    [InlineData(false, "")]
+    public void A_script_gets_local_mail_only_on_Proxmox(bool isProxmox, string line)
+    {
+        _machine.With("/usr/sbin/sendmail", "");
+        var answers = new InitAnswers(Terminal(TextReader.Null), asks: false);
+        Assert.Equal(line, InitNotifyQuestion.Ask(_machine.Host, isProxmox, new(), answers).Trim());
+    }
+
+    [Fact]
     public async Task What_is_assumed_can_be_changed_and_the_earlier_answers_are_the_defaults()
     {
-        var again = string.Join('\n', "", "", "", "", "First", "", "Office", "3G", "", "", "192.0.2.21 192.0.2.22", "", "no\nno\nno", "");
+        var again = string.Join('\n', "", "", "", "", "First", "", "Office", "3G", "", "", "192.0.2.21 192.0.2.22", "", "no\n\nno\nno", "");
         var choices = (await RunAsync(new StringReader($"{Ipmi}{Password}\nc\n{again}\ny\n"), triesDevices: false))!;
         var config = choices.Plan.Config;
         Assert.Equal(("office", 3072, "first"), (config.Name, config.Hosts[new("first")].MemoryMb, choices.Self.Name));

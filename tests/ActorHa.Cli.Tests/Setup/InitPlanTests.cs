@@ -269,6 +269,6 @@ public sealed class InitPlanTests : IDisposable
     {
         var terminal = new Terminal { Out = _asked, Error = _asked, In = new StringReader(typed ?? "") };
         var answers = new InitAnswers(terminal, asks: typed is not null) { Network = TestMachine.Network("ash") };
-        return InitPlan.Make(_machine.Host, options, answers);
+        return InitPlan.Make(_machine.Host, options with { Notify = "none" }, answers);
     }
 }

@@ -12,7 +12,8 @@ public sealed class ForesightTests
     {
         var site = TheSite();
         var waits = Assert.Single(Foresight.IfLost(site.State, site.View, A));
-        Assert.Equal((Tickets, "waits for memory: needs 128 MiB, rainbowdash has 64"), (waits.Key, waits.Value));
+        Assert.Equal((Tickets, "waits for memory: needs 128 MiB, rainbowdash has 64"), (waits.Vm, waits.Reason));
+        Assert.StartsWith("add memory", waits.Fix);
         Assert.Empty(Foresight.IfLost(site.State, site.View, B));
     }
 

@@ -10,15 +10,17 @@ namespace ActorHa.Agent.Notifications.Channels;
 /// <summary>Runs a program with the notification on its standard input and in its environment.</summary>
 internal static class CommandChannel
 {
-    public static async Task RunAsync(NotifyConfig channel, Notice notice, CancellationToken cancel)
+    public static Task RunAsync(NotifyConfig channel, Notice notice, CancellationToken cancel) =>
+        RunAsync([.. channel.List("command")], JsonFormat.Serialize(notice), notice, cancel);
+
+    public static async Task RunAsync(string[] words, string input, Notice notice, CancellationToken cancel)
     {
-        var words = channel.List("command").ToArray();
         using var program = Start(words, notice);
         try
         {
             var said = ConfiguredProgramRunner.BeginningAsync(program.StandardError.BaseStream, cancel);
             _ = program.StandardOutput.BaseStream.CopyToAsync(Stream.Null, cancel);
-            await WriteAsync(program, notice, cancel);
+            await WriteAsync(program, input, cancel);
             await program.WaitForExitAsync(cancel);
             if (program.ExitCode == 0) return;
             throw new NotificationDeliveryException($"{words[0]} exited with code {program.ExitCode}: {await said}");
@@ -50,11 +52,11 @@ internal static class CommandChannel
         }
     }
 
-    private static async Task WriteAsync(Process program, Notice notice, CancellationToken cancel)
+    private static async Task WriteAsync(Process program, string input, CancellationToken cancel)
     {
         try
         {
-            await program.StandardInput.WriteAsync(JsonFormat.Serialize(notice).AsMemory(), cancel);
+            await program.StandardInput.WriteAsync(input.AsMemory(), cancel);
             program.StandardInput.Close();
         }
         catch (IOException)

@@ -18,7 +18,7 @@ internal static class MailChannel
         NotifyConfig channel, ChannelSecrets secrets, Notice notice, CancellationToken cancel)
     {
         var trust = new ServerCertificateValidator(channel);
-        using var mail = Compose(channel, notice);
+        using var mail = Compose(channel.Options["from"], channel.List("to"), notice);
         // A private CA seldom publishes a revocation list, and a public one may be out of reach during an outage.
         using var client = new Client(channel, secrets) { CheckCertificateRevocation = false };
         client.ServerCertificateValidationCallback = trust.Accepts;
@@ -42,14 +42,24 @@ internal static class MailChannel
         return client.Refused;
     }
 
-    private static MimeMessage Compose(NotifyConfig channel, Notice notice)
+    /// <summary>The mail from root to root, as sendmail reads it. The local mail server adds its domain.</summary>
+    public static string ForRoot(Notice notice)
     {
-        var from = MailboxAddress.Parse(channel.Options["from"]);
+        using var mail = Compose("ActorHa <root>", ["root"], notice);
+        using var text = new MemoryStream();
+        mail.WriteTo(text);
+        return Encoding.UTF8.GetString(text.ToArray());
+    }
+
+    private static MimeMessage Compose(string sender, IEnumerable<string> recipients, Notice notice)
+    {
+        var from = MailboxAddress.Parse(sender);
+        var domain = from.Domain.Length > 0 ? from.Domain : "localhost";
         // The same on every member, so that mail programs can hide a duplicate.
         var id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{notice.Cluster}/{notice.Id}")))[..32];
-        var mail = new MimeMessage { Subject = NotificationText.Title(notice), Date = notice.At, MessageId = $"{id}@{from.Domain}" };
+        var mail = new MimeMessage { Subject = NotificationText.Title(notice), Date = notice.At, MessageId = $"{id}@{domain}" };
         mail.From.Add(from);
-        mail.To.AddRange(channel.List("to").Select(MailboxAddress.Parse));
+        mail.To.AddRange(recipients.Select(MailboxAddress.Parse));
         mail.Headers.Add("Auto-Submitted", "auto-generated");
         mail.Body = new TextPart("plain") { Text = string.Join('\n', NotificationText.Body(notice)) + "\n" };
         // A line may be longer than SMTP allows.

@@ -53,6 +53,7 @@ internal static class ConfigEditCommand
     {
         var start = new ProcessStartInfo("/bin/sh", ["-c", Script, file]);
         start.Environment["EDITOR"] = terminal.Variable("VISUAL") is [_, ..] visual ? visual : terminal.Variable("EDITOR");
+        terminal.Progress?.Hold();
         using var editor = Process.Start(start)!;
         // Ctrl-C is the editor's while it runs.
         await editor.WaitForExitAsync(CancellationToken.None);

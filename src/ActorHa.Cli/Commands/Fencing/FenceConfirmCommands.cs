@@ -9,8 +9,7 @@ internal static class FenceConfirmCommands
     public static async Task<int> RunAsync(CommandContext call, string host)
     {
         var terminal = call.Terminal;
-        var known = await call.Agent.GetAsync<FenceConfirmationDto>(
-            $"{ApiContract.FenceConfirm}/{Uri.EscapeDataString(host)}", call.Cancel);
+        var known = await AskAsync(call, host);
         if (!known.Open)
         {
             await terminal.Error.WriteLineAsync($"refused: {Terminal.Plain(known.Because)}");
@@ -18,11 +17,16 @@ internal static class FenceConfirmCommands
         }
         if (await call.IsRefusedAsync(ApiContract.FenceConfirm, new FenceConfirmCommand(known.Host, known.Host, terminal.Operator)))
             return ExitCodes.Refused;
+        // On a terminal the command may have waited, and a person must not confirm on old evidence.
+        if (terminal.InputIsTerminal) known = await AskAsync(call, host);
         await PrintAsync(terminal, known);
         return await TypedNameConfirmation.AskAsync(call, $"If the power of {known.Host} is physically removed", known.Host) is { } typed
             ? await call.SendAsync(ApiContract.FenceConfirm, new FenceConfirmCommand(known.Host, typed, terminal.Operator))
             : ExitCodes.Bad;
     }
+
+    private static Task<FenceConfirmationDto> AskAsync(CommandContext call, string host) =>
+        call.Agent.GetAsync<FenceConfirmationDto>($"{ApiContract.FenceConfirm}/{Uri.EscapeDataString(host)}", call.Cancel);
 
     private static async Task PrintAsync(Terminal terminal, FenceConfirmationDto known)
     {

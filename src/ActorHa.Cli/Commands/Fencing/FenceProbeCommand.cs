@@ -18,7 +18,7 @@ internal static class FenceProbeCommand
 
     public static async Task<int> RunAsync(CommandContext call, string host, string? file)
     {
-        var probe = await new AgentClient(call.Agent.Socket, Timeout)
+        var probe = await new AgentClient(call.Agent.Socket, Timeout) { StartWait = call.Agent.StartWait }
             .GetAsync<FenceProbeDto>($"{ApiContract.FenceProbe}?host={Uri.EscapeDataString(host)}", call.Cancel);
         void Say(string line) => call.Terminal.Out.WriteLine(Terminal.Plain(line));
         if (probe.Plugs.Count == 0) Say($"{probe.Host} has no fence device");

@@ -10,6 +10,8 @@ internal static class HistoryCommand
 
     public static async Task<int> RunAsync(CommandContext call, HistorySelection selection, bool follow, bool evidence, bool json)
     {
+        // Silence is normal for a command that follows the journal.
+        if (follow) call.Terminal.Progress?.Dispose();
         if (follow) call = call with { Terminal = call.Terminal.Following() };
         var (page, any) =
             (await AskAsync(call, selection, selection.Limit ?? MaxPageSize, selection.Limit is null ? "behind=0&" : ""), false);

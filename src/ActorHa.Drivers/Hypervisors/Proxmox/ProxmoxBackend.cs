@@ -8,6 +8,7 @@ using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 using ActorHa.Drivers.Storage;
 using ActorHa.Drivers.Storage.Zfs;
+using ActorHa.Hooks;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
@@ -146,7 +147,12 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     protected virtual string? Run(StartOrder order, string[] words)
     {
         var epoch = order.Epoch.Number.ToString(CultureInfo.InvariantCulture);
-        string[] environment = [$"{ProxmoxProcessIdentifier.EpochVariable}={epoch}", $"{ProxmoxProcessIdentifier.VmVariable}={order.Vm}"];
+        string[] environment =
+        [
+            $"{ProxmoxProcessIdentifier.EpochVariable}={epoch}",
+            $"{ProxmoxProcessIdentifier.VmVariable}={order.Vm}",
+            $"{HookScript.ReasonVariable}={order.Reason}",
+        ];
         _stops.Clear(order.Definition);
         var why = Wait(_programs.RunAsync(Program, $"{order.Definition}.start", words, environment));
         if (why is not null && IsRunning(order.Definition)) _memory.Outdate(order.Definition);

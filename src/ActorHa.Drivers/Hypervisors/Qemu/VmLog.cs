@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Hooks;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorHa.Drivers.Hypervisors.Qemu;
@@ -75,7 +76,7 @@ internal static class VmLog
             file.Position = from;
             var bytes = new byte[MaxRead];
             var end = Encoding.UTF8.GetString(bytes, 0, file.ReadAtLeast(bytes, MaxRead, throwOnEndOfStream: false));
-            var lines = end.Split('\n').Select(l => l.Trim()).Where(l => l.Length > 0).TakeLast(3);
+            var lines = end.Split('\n').Select(l => l.Trim()).Where(IsOfHypervisor).TakeLast(3);
             return string.Join(" | ", lines.Select(l => PlainText.Short(l, MaxLine)));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -83,4 +84,7 @@ internal static class VmLog
             return e.Message;
         }
     }
+
+    private static bool IsOfHypervisor(string line) =>
+        line.Length > 0 && !line.StartsWith(HookScript.ReasonPrefix, StringComparison.Ordinal);
 }

@@ -122,9 +122,11 @@ internal sealed class ProxmoxVmDescriber
     {
         var isChanged = _numbers.IsOther(id, file);
         if (isChanged) trouble = $"VM {id} has another {file.Kind.KnownBy}, so ActorHa will not start it again: change it back";
+        var name = file.Value(file.Kind.NameKey) ?? vm.Value;
         return new VmDescription(vm, file.MemoryMb, file.Node, trouble ?? TroubleOf(id) ?? "")
         {
             Identity = isCurrent && !isChanged ? _numbers.IdentityOf(id, file) : null,
+            Alias = name.Equals(vm.Value, StringComparison.OrdinalIgnoreCase) ? null : PlainText.Short(name),
             Undone = _onboot.Undone.Of(vm),
             Disks = ProxmoxDisks.Exclusive(file),
             SharedDisks = ProxmoxDisks.MarkedShared(file),
