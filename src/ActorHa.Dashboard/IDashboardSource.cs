@@ -37,6 +37,12 @@ public sealed record DashboardSnapshot(StatusDto Status, ForecastDto Forecast)
     /// <summary>The problems that <c>actorha doctor</c> finds, beside the alarms.</summary>
     public IReadOnlyList<FindingDto> Findings { get; init; } = [];
 
+    /// <summary>The guests as <c>actorha vm list</c> shows them.</summary>
+    public IReadOnlyList<ListedGuestDto> Guests { get; init; } = [];
+
+    /// <summary>Whether the cluster would accept an action now. Each call runs the command's rules.</summary>
+    public Func<DashboardAction, bool> Accepts { get; init; } = _ => true;
+
     /// <summary>The configuration in force.</summary>
     public ClusterConfig Config { get; init; } = ClusterConfig.None;
 
@@ -55,9 +61,8 @@ public sealed record DashboardSnapshot(StatusDto Status, ForecastDto Forecast)
 
 /// <summary>A fence device.</summary>
 /// <param name="Name">The device's name in the configuration.</param>
-/// <param name="Kind">The device's driver or fence agent.</param>
 /// <param name="Hosts">The hosts that it powers off.</param>
-public sealed record FenceDevice(string Name, string Kind, IReadOnlyList<string> Hosts);
+public sealed record FenceDevice(string Name, IReadOnlyList<string> Hosts);
 
 /// <summary>Which entries the history page shows. Null means any.</summary>
 /// <param name="Vm">Only about this VM.</param>

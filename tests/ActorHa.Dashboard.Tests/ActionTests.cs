@@ -52,7 +52,7 @@ public sealed class ActionTests
         Assert.Equal([(new DashboardAction(DashboardActionKind.Stop, "vm000"), "ann (dashboard)")], server.Given);
     }
 
-    private static DashboardUser User(string name, DashboardRole role) => new(name, role, $"{PasswordHash.Of(name, rounds: 10)}");
+    internal static DashboardUser User(string name, DashboardRole role) => new(name, role, $"{PasswordHash.Of(name, rounds: 10)}");
 
     private static async Task<string> TokenAsync(IPage page)
     {

@@ -25,6 +25,34 @@ public sealed class BrowserTests
     }
 
     [NeedsFact("chromium")]
+    public async Task A_healthy_site_an_outage_and_100_guests_are_accessible_and_six_guests_fit_a_laptop()
+    {
+        const int LaptopWidth = 1366, LaptopHeight = 768;
+        await using var server = await TestServer.StartAsync(isSecure: true);
+        server.Users = [ActionTests.User("ann", Core.DashboardRole.Operator)];
+        await using var browser = await Browser.StartAsync();
+        var page = await browser.SignInAsync(server.Url, "ann", "ann");
+        await ShowAsync("healthy", Pictures.WithBmcs(6), "After a crash or a hang, yes");
+        Assert.Equal(LaptopHeight, await page.EvaluateAsync<int>("document.documentElement.scrollHeight"));
+        await ShowAsync("outage", Pictures.PulledCord(), "3 VMs are down");
+        await page.FillAsync("#find", "pve2 protected");
+        await Expect(page.Locator("[data-vm]:visible")).ToHaveCountAsync(3);
+        await page.FillAsync("#find", "");
+        await ShowAsync("100-guests", Pictures.Healthy(100), "100/100");
+
+        async Task ShowAsync(string name, DashboardSnapshot picture, string headline)
+        {
+            server.Shown = picture;
+            await Expect(page.Locator("#answer")).ToContainTextAsync(headline);
+            foreach (var width in new[] { Browser.Phone, LaptopWidth })
+            {
+                await page.SetViewportSizeAsync(width, LaptopHeight);
+                await browser.CheckAsync(page, name);
+            }
+        }
+    }
+
+    [NeedsFact("chromium")]
     public async Task With_200_VMs_trouble_comes_first_a_VM_is_found_by_keyboard_and_updates_keep_the_search()
     {
         await using var server = await TestServer.StartAsync();
@@ -32,12 +60,9 @@ public sealed class BrowserTests
         await using var browser = await Browser.StartAsync();
         var page = await browser.OpenAsync(server.Url, Browser.Phone, ColorScheme.Dark);
         await Expect(page.Locator("[data-vm]")).ToHaveCountAsync(200);
-        await Expect(page.Locator("[data-vm=vm199]")).ToBeHiddenAsync();
-        Assert.InRange(await page.EvaluateAsync<int>("document.documentElement.scrollHeight"), 800, 5 * 800);
 
         Change("vm199", vm => vm with { State = Ports.Api.VmState.Failed });
-        await Expect(page.Locator("#host-pve2 [data-vm]").First).ToContainTextAsync("failed");
-        await browser.CheckAsync(page, "200-vms");
+        await Expect(page.Locator("[data-vm]").First).ToContainTextAsync("failed");
 
         for (var i = 0; i < 20 && await page.Locator("#find:focus").CountAsync() == 0; i++) await page.Keyboard.PressAsync("Tab");
         await page.Keyboard.TypeAsync("vm150");
@@ -68,7 +93,7 @@ public sealed class BrowserTests
         server.Shown = Pictures.Troubled();
         await server.ListenAsync();
         await Expect(stale).ToBeHiddenAsync();
-        await Expect(page.Locator("#alarms")).ToContainTextAsync("tickets waits for memory");
+        await Expect(page.Locator("[data-vm=tickets]")).ToContainTextAsync("waits for memory");
 
         using var goesOn = new ManualResetEventSlim();
         server.OnPicture = () => goesOn.Wait(TimeSpan.FromMinutes(1));

@@ -11,26 +11,38 @@ public sealed class PageTests
     private static readonly UnmanagedGuestDto Web = new("proxmox", "105", "web", Running: true);
 
     [Fact]
-    public async Task An_outage_comes_first_and_the_forecast_for_the_other_hosts_and_the_findings_stand_below()
+    public async Task An_outage_is_told_once_and_other_problems_stay_in_the_list()
     {
         await using var server = await TestServer.StartAsync();
-        var healthy = Pictures.Healthy();
-        server.Shown = healthy with
-        {
-            Status = healthy.Status with { Situation = new("pve1", "2 VMs are down", "<why>", "actorha fence confirm pve1", true) },
-            Findings = [new("bmc", "pve2", false, "it has only a BMC", "add a PDU")],
-        };
+        server.Shown = Pictures.PulledCord();
         using var client = server.Client();
         var overview = await client.GetStringAsync("/");
-        Assert.Matches("(?s)2 VMs are down.*&lt;why&gt;.*fence confirm pve1.*Hosts.*one more failure.*If pve2 died.*add a PDU", overview);
-        Assert.DoesNotContain("If pve1 died", overview);
+        Assert.Equal(1, overview.AsSpan().Count("does not answer"));
+        Assert.Contains("/alarms/not-proven-off", overview);
+        Assert.Equal(
+            [("the disk of witness is full", true), ("pve1, pve2: its BMC loses power with it", false)],
+            Problem.AllOf(server.Shown).Select(problem => (problem.Text, problem.IsSerious)));
+    }
+
+    [Fact]
+    public void Only_actions_that_can_work_are_offered()
+    {
+        var picture = Pictures.PulledCord();
+        var rows = GuestRow.AllOf(picture);
+        Assert.Empty(DashboardActionText.Of(picture.Status.Members[0], picture));
+        Assert.Empty(DashboardActionText.Of(rows[0], picture));
+        Assert.Equal([new(DashboardActionKind.Stop, "vm005")], DashboardActionText.Of(rows[^1], picture));
+        Assert.Empty(DashboardActionText.Of(rows[^1], picture with { Accepts = _ => false }));
     }
 
     [Fact]
     public async Task An_unprotected_guest_is_named_by_the_headline_its_host_its_page_and_the_metrics()
     {
         await using var server = await TestServer.StartAsync();
-        server.Shown = WithFirstHost(Pictures.Healthy(), host => host with { Unmanaged = [Web] });
+        server.Shown = WithFirstHost(Pictures.Healthy(), host => host with { Unmanaged = [Web] }) with
+        {
+            Guests = [new("web", "proxmox", "105", "proxmox:105", "pve1", true, false, GuestProtection.Unprotected, "not added")],
+        };
         using var client = server.Client();
         var overview = await client.GetStringAsync("/");
         Assert.Contains("Unmanaged guests would stay down: web (105) on pve1.", overview);

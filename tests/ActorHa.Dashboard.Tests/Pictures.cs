@@ -27,8 +27,9 @@ internal static class Pictures
             [.. all.Where(vm => vm.Host == host).Select(vm => new VmForecastDto(vm.Name, hosts[1 - i], 0.6, text, false))]));
         return new(status, new(false, 1, [.. forecasts]))
         {
+            Guests = [.. all.Select(Listed)],
             Version = "0.3.0",
-            Devices = [new($"pdu{text}", $"fence_netio{text}", hosts)],
+            Devices = [new($"pdu{text}", hosts)],
             Dashboards = new Dictionary<string, Uri> { [hosts[0]] = new("https://pve1.example.org:7443") },
             Failovers = [Failover(hosts, all.Select(vm => vm.Name), text)],
         };
@@ -44,6 +45,7 @@ internal static class Pictures
         var waiting = new VmDto($"tickets{text}", 1, true, VmState.Waiting, null, 0, Then, $"waits for memory{text}", 4096, true);
         return picture with
         {
+            Guests = [.. picture.Guests, Listed(waiting)],
             Status = picture.Status with
             {
                 Alarms = [new("vm-waits", $"tickets waits for memory{text}", Then), new($"newer{text}", "of a later version")],
@@ -53,8 +55,47 @@ internal static class Pictures
         };
     }
 
+    /// <summary>The same as <see cref="Healthy"/> on a site whose hosts have only their BMCs.</summary>
+    public static DashboardSnapshot WithBmcs(int vms)
+    {
+        const string Caveat = "after a pulled cord its BMC is silent too, and its VMs wait for actorha fence confirm";
+        var picture = Healthy(vms);
+        var hosts = picture.Forecast.Hosts;
+        return picture with
+        {
+            Forecast = picture.Forecast with { Hosts = [.. hosts.Select(host => host with { Caveat = $"{Caveat} {host.Host}" })] },
+            Findings = [.. hosts.Select(host => new FindingDto("bmc", host.Host, false, "its BMC loses power with it", "add a PDU"))],
+        };
+    }
+
+    /// <summary>That site after the cord of pve1 was pulled. Every source repeats that its BMC does not answer.</summary>
+    public static DashboardSnapshot PulledCord()
+    {
+        const string Silent = "Its BMC does not answer";
+        var picture = WithBmcs(6);
+        var (status, members) = (picture.Status, picture.Status.Members);
+        var vms = status.Vms.Select(vm => vm.Host == "pve1" ? vm with { State = VmState.Waiting, Reason = Silent } : vm).ToList();
+        status = status with
+        {
+            Situation = new("pve1", "3 VMs are down", $"pve1 has stopped responding. {Silent}.", "actorha fence confirm pve1", true),
+            Members = [members[0] with { Verdict = "silent", Closed = true, Protection = new(false, "", 5) }, .. members.Skip(1)],
+            Alarms = [new("not-proven-off", Silent) { Subject = "pve1" }, new("disk-full", "the disk of witness is full")],
+            Refusals = [new("pve1", Silent)],
+            Vms = vms,
+        };
+        FindingDto[] findings = [new("member", "pve1", true, Silent, ""), new("fencing", "pve1", true, Silent, ""), .. picture.Findings];
+        return picture with { Status = status, Guests = [.. vms.Select(Listed)], Findings = findings };
+    }
+
     public static HistoryDto History(string text = "") => new(
         [new(39, Then, $"pve2{text}", "prove", $"pve1 is proven off{text}", [$"off twice{text}"], [$"HostFenced{text}"])], 40, More: true);
+
+    private static ListedGuestDto Listed(VmDto vm)
+    {
+        var runs = vm.State == VmState.Active;
+        var protection = runs ? GuestProtection.Protected : GuestProtection.Unprotected;
+        return new(vm.Name, "qemu", vm.Name, vm.Name, vm.Host, runs, true, protection, vm.Reason);
+    }
 
     private static PastFailover Failover(string[] hosts, IEnumerable<string> vms, string text)
     {

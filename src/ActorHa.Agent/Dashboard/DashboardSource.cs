@@ -3,6 +3,7 @@ using System.Diagnostics;
 using ActorHa.Agent.Api;
 using ActorHa.Agent.Clustering;
 using ActorHa.Agent.Forecasting;
+using ActorHa.Agent.Guests;
 using ActorHa.Agent.History;
 using ActorHa.Agent.Modules;
 using ActorHa.Core;
@@ -35,8 +36,11 @@ internal sealed class DashboardSource(
         AskMembers();
         var now = agent.ReadModel.Now;
         var (page, state) = (status.Build() with { Site = _site }, now?.State ?? ClusterState.Empty);
-        return new(page, forecasts.Of(_site))
+        var forecast = forecasts.Of(_site);
+        return new(page, forecast)
         {
+            Guests = GuestListMapper.Of(state, page.Vms, forecast, _site).Guests,
+            Accepts = action => commands.Preview(action, "dashboard").Accepted,
             Config = state.Config,
             DisksOf = vm => DisksOf(now!.View, state, new(vm)),
             Findings = Findings(page, state.Config),
@@ -91,6 +95,5 @@ internal sealed class DashboardSource(
 
     private static FenceDevice Device(ClusterConfig config, string name) => new(
         name,
-        config.Devices[name].Options.GetValueOrDefault("agent", config.Devices[name].Driver),
         [.. config.Hosts.Where(h => h.Value.Fencing.Any(level => level.Plugs.Any(plug => plug.Device == name))).Select(h => h.Key.Value)]);
 }

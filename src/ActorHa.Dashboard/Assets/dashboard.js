@@ -35,11 +35,12 @@ function showTimes(root) {
   }
 }
 
+// Shows the guests for which each typed word is a part of the name, or begins another of their words.
 function findVms() {
-  const wanted = document.getElementById('find')?.value.trim().toLowerCase() ?? '';
+  const wanted = document.getElementById('find')?.value.trim().toLowerCase().split(/\s+/) ?? [];
   for (const row of document.querySelectorAll('[data-vm]')) {
-    row.hidden = !row.dataset.vm.toLowerCase().includes(wanted);
-    if (wanted && !row.hidden) row.closest('details')?.setAttribute('open', '');
+    const words = row.dataset.words.toLowerCase().split(' ');
+    row.hidden = !wanted.every(typed => words[0].includes(typed) || words.some(word => word.startsWith(typed)));
   }
 }
 
@@ -53,7 +54,7 @@ function patch(node, next) {
   for (const name of node.getAttributeNames()) if (name !== 'open' && !next.hasAttribute(name)) node.removeAttribute(name);
   for (const { name, value } of next.attributes) if (node.getAttribute(name) !== value) node.setAttribute(name, value);
 
-  const key = child => child.id || child.dataset?.vm || '';
+  const key = child => child.id || '';
   const wanted = [...next.childNodes];
   const keys = new Set(wanted.map(key));
   for (const child of [...node.children]) if (key(child) && !keys.has(key(child))) child.remove();

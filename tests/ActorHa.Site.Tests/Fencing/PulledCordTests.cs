@@ -55,6 +55,7 @@ public sealed class PulledCordTests(BmcOnlySite site, ITestOutputHelper output) 
         var guests = await Running.GetAsync<GuestListDto>(Survivor, ApiContract.Guests);
         Assert.All(guests!.Guests, guest => Assert.Equal("lost", guest.State));
 
+        await Expect(phone.Locator("#host-applejack")).ToContainTextAsync("not ready");
         var confirmation = new FenceConfirmCommand("applejack", "applejack", "test");
         await Running.AwaitAsync("a confirmation to be possible", IsPossibleAsync, TimeSpan.FromMinutes(3));
         Assert.True((await Running.PostAsync(Survivor, ApiContract.FenceConfirm, confirmation)).Accepted);
@@ -72,7 +73,7 @@ public sealed class PulledCordTests(BmcOnlySite site, ITestOutputHelper output) 
         async Task AllBeginWithAsync(string picture, string phrase, string command)
         {
             await Expect(phone.Locator(".answer")).ToContainTextAsync(phrase);
-            await Expect(phone.Locator(".next")).ToHaveTextAsync(command);
+            await Expect(phone.Locator(".next code")).ToHaveTextAsync(command);
             await Expect(phone.Locator(".next")).ToBeInViewportAsync();
             await browser.CheckAsync(phone, picture);
             var situation = (await Running.StatusAsync(Survivor))!.Situation!;

@@ -38,7 +38,7 @@ public sealed class DashboardButtonTests(ProxmoxDashboardSite site, ITestOutputH
         await PressAsync("guest?vm=mail", "Move to rainbowdash", "moves mail from applejack", "mail runs on rainbowdash");
         await PressAsync("", "Standby", "mail moves to applejack", "rainbowdash has no VMs");
         await PressAsync("", "End standby", "ends standby", "takes VMs again");
-        await PressAsync("", "Maintenance", "nothing is started", "Maintenance is on");
+        await PressAsync("", "Maintenance: pause failover", "nothing is started", "Maintenance is on");
         await page.GotoAsync($"{url}act?do=Stop&vm=mail");
         await Expect(page.Locator("#action")).ToContainTextAsync("Not possible maintenance, set by ann (dashboard)");
         await browser.CheckAsync(page, "refused");

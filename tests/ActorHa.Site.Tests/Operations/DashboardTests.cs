@@ -34,7 +34,7 @@ public sealed class DashboardTests(DashboardSite site, ITestOutputHelper output)
         var forecast = await ForecastAsync();
         Assert.Equal(["mail", "lists"], forecast.Hosts[0].Vms.Where(vm => vm.Target == "rainbowdash").Select(vm => vm.Vm));
         await AllShowAsync(
-            "before", (".answer", "No. 1 VM would stay down if applejack died."), ("#forecast-applejack", "waits for memory"));
+            "before", (".answer", "No. 1 VM would stay down if applejack died."), ("[data-vm=tickets]", "waits for memory"));
         Assert.Equal(200, await HealthAsync(pages[0]));
 
         // Without an answer of the chassis the failover stays open, for as long as the browser needs.
@@ -44,12 +44,11 @@ public sealed class DashboardTests(DashboardSite site, ITestOutputHelper output)
         Say("the page of applejack is stale");
         var link = doomed.GetByRole(AriaRole.Link, new() { Name = "Open rainbowdash" });
         await Expect(link).ToHaveAttributeAsync("href", Site.Description.Dashboards!.UrlOf("rainbowdash").ToString());
-        await AllShowAsync("during", (".answer", "4 VMs are down"), ("[data-vm=mail]", "lost"), ("#blocked", "actorha"));
+        await AllShowAsync("during", (".answer", "4 VMs are down"), ("[data-vm=mail]", "lost"), (".next", "actorha"));
         await Lab.ChassisAsync("silent", "off");
 
         await AllShowAsync(
-            "after", (".answer", "rainbowdash has taken over"), ("#last-failover", "2 of 4 VMs back"),
-            ("#alarms", "no-tolerance"), ("#no-host", "tickets"));
+            "after", (".answer", "rainbowdash has taken over"), (".next", "no-tolerance"), ("[data-vm=tickets]", "waiting"));
         var vms = (await Running.StatusAsync("witness"))!.Vms;
         Assert.All(forecast.Hosts[0].Vms, vm => Assert.Equal(vm.Target, vms.Single(real => real.Name == vm.Vm).Host));
         Assert.Equal(503, await HealthAsync(pages[0]));

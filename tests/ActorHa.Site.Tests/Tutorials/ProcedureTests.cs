@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ActorHa.Lab;
 using ActorHa.Ports.Api;
 using Xunit.Abstractions;
@@ -10,36 +11,84 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
 {
     private const string Installation = "Install the packages";
 
+    private string Notified => $"{Shared}/notified";
+
     [PackageFact]
     public async Task The_guest_comes_back_after_a_pulled_cord_a_power_failure_the_loss_of_two_members_and_a_rebuild()
     {
         await FollowAsync(Installation, "Create the cluster", "Join the other two", "End observe mode", "Add a guest");
+        await NotifyIntoFileAsync();
         await PulledCordAsync();
+        await RestartAgentAsync();
         await PowerFailureAsync();
         await RestoreSnapshotAsync();
-        await RecoverAndMakeWholeAsync("virsh start mail");
+        await RecoverQuietlyAsync();
         await AwaitMailAsync("pve1");
         await LeaveForGoodAsync();
         await RebuildAsync();
     }
 
+    private Task<string> NotifyIntoFileAsync() => Console.ShellAsync("pve1", $$"""
+        touch {{Notified}}
+        actorha config show >/root/cluster.conf
+        echo 'cluster.notify.log { by = command, command = ["/bin/sh", "-c", "awk 1 >>{{Notified}}"] }' >>/root/cluster.conf
+        actorha config apply /root/cluster.conf --yes
+        """);
+
     private async Task PulledCordAsync()
     {
         await PullCordAsync("pve1");
         await AwaitStatusAsync("pve2", "actorha fence confirm pve1");
-        await Site.AwaitAsync("a minute of silence", IsLongSilentAsync, Generous);
+        await AssertViewsAgreeAsync("pve2", GuestProtection.Unprotected, "actorha fence confirm pve1");
         await StepAsync("pve2", "actorha fence confirm pve1", "pve1");
+        Assert.Contains(Notices(), notice => $"{notice["body"]}".Contains("actorha fence confirm pve1"));
         await AwaitMailAsync("pve2");
 
         new LabNetwork(Description).SetBmc("pve1", isReachable: true);
         await StepAsync("pve2", "actorha power on pve1");
         await AwaitHealthAsync();
-        await StepAsync("pve2", "actorha vm move VM pve1");
+        var move = StepAsync("pve2", "actorha vm move VM pve1");
+        while (!move.IsCompleted) Assert.All((await Site.StatusAsync("pve2"))?.Vms ?? [], vm => Assert.Null(vm.IfHostFails));
+        await move;
         await AwaitMailAsync("pve1");
-
-        async Task<bool> IsLongSilentAsync() =>
-            (await Site.StatusAsync("pve2"))?.Members.Any(member => member is { Name: "pve1", BeatAgeMs: > 65_000 }) == true;
+        await AssertViewsAgreeAsync("pve1", GuestProtection.Protected);
     }
+
+    private async Task RestartAgentAsync()
+    {
+        await TypeAsync("pve1", "systemctl stop actorha-agent", _ => null);
+        var status = await TypeAsync("pve1", "systemctl start --no-block actorha-agent; actorha status || true", _ => null);
+        Assert.Contains("for the agent to start", status);
+        Assert.Contains("quorum: yes", status);
+        await AwaitHealthAsync();
+        await AssertViewsAgreeAsync("pve1", GuestProtection.Protected);
+    }
+
+    private async Task RecoverQuietlyAsync()
+    {
+        await RecoverAndMakeWholeAsync("virsh start mail");
+        var titles = Notices().Select(notice => (string)notice["title"]!).SkipWhile(title => !title.Contains("has recovered")).ToList();
+        titles.ForEach(Say);
+        Assert.Contains(titles, title => title.Contains("info: the recovery has ended: all guests run"));
+        Assert.DoesNotContain(titles, title => title.Contains("ALARM"));
+    }
+
+    protected override Task RecoveredAsync() =>
+        AssertViewsAgreeAsync("pve1", GuestProtection.Unprotected, "actorha member replace witness");
+
+    private async Task AssertViewsAgreeAsync(string member, GuestProtection protection, string? nextStep = null)
+    {
+        var views = await SiteViews.ReadAsync(Console, member);
+        await WithDashboardAsync(member, (_, page) => views.AssertAgreementAsync(page, protection, nextStep));
+    }
+
+    /// <summary>The notifications so far, with those in summaries.</summary>
+    private List<JsonNode> Notices() =>
+    [
+        .. File.ReadLines(Notified).Select(line => JsonNode.Parse(line)!)
+            .SelectMany(notice => notice["items"]!.AsArray().DefaultIfEmpty(notice)).OfType<JsonNode>()
+            .OrderBy(notice => (DateTimeOffset)notice["at"]!),
+    ];
 
     private async Task PowerFailureAsync()
     {

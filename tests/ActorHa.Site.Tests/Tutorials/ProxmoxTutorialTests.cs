@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using System.Text.RegularExpressions;
 using ActorHa.Dashboard.Tests;
 using ActorHa.Lab;
 using ActorHa.Ports.Api;
@@ -13,6 +14,8 @@ namespace ActorHa.Site.Tests;
 [Trait("Length", "Long")]
 public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : RecoveryProcedure(output, "tutorial-proxmox.md")
 {
+    private const string Mailbox = "/var/tmp/forwarded";
+
     protected override string StorageMount => "/mnt/pve/nas";
 
     private static string DotNet => Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
@@ -29,10 +32,15 @@ public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : RecoveryPro
             $"dir: local\n\tpath /var/lib/vz\n\tcontent iso,snippets\n\ndir: nas\n\tpath {StorageMount}\n\tshared 1\n\tcontent images\n");
         await CreateVmAsync("pve1", "101", "mail");
         await CreateVmAsync("pve2", "102", "wiki");
+        await Task.WhenAll(Hosts.Select(InstallPostfixAsync));
         foreach (var host in Hosts) await StartNodeAsync(host);
 
         await FollowAsync();
+        var taskLog = await Console.ShellAsync("pve2", "find /run/actorha* -name 101.start -exec cat {} +");
+        Assert.Contains("Started by ActorHa: failover, pve1 was proven off", taskLog);
         await OpenDashboardAsync();
+        await MailFromTheWitnessAsync();
+        await RenameAsync();
         await RecoverAndMakeWholeAsync("qm start 101");
 
         var refusedCalls = Node("pve1").Refused;
@@ -51,16 +59,41 @@ public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : RecoveryPro
     private async Task OpenDashboardAsync()
     {
         await Site.AwaitAsync("pve1 to be back", async () => (await Site.StatusAsync("pve1"))?.IsHealthy() == true, Generous);
-        var dashboards = LabDashboards.For(Description, isSecure: true);
-        using var forwarder = new DashboardForwarder(Description with { Dashboards = dashboards });
-        await using var browser = await Browser.StartAsync();
-        var page = await browser.OpenAsync(dashboards.UrlOf("pve2"));
-        await page.GetByLabel("Password").FillAsync(DashboardPassword);
-        await page.Keyboard.PressAsync("Enter");
+        await WithDashboardAsync("pve2", async (browser, page) =>
+        {
+            await Assertions.Expect(page.Locator(".answer")).ToContainTextAsync("After a crash or a hang, yes");
+            await Assertions.Expect(page.Locator("#problems h2")).ToHaveCountAsync(0);
+            await browser.CheckAsync(page, "tutorial");
+        });
+    }
 
-        await Assertions.Expect(page.Locator("body")).ToContainTextAsync("pve1 was lost");
-        await Assertions.Expect(page.Locator("body")).Not.ToContainTextAsync("serious");
-        await browser.CheckAsync(page, "tutorial");
+    /// <summary>Proxmox VE has Postfix, and pipes root's mail into proxmox-mail-forward by /root/.forward.</summary>
+    private Task<string> InstallPostfixAsync(string host) => Console.ShellAsync(host, $"""
+        echo 'postfix postfix/main_mailer_type select Local only' | debconf-set-selections
+        DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends postfix >/dev/null 2>&1
+        install -m 666 /dev/null {Mailbox}
+        echo '"|cat >>{Mailbox}"' >/root/.forward
+        systemctl restart postfix
+        """);
+
+    /// <summary>proxmox-mail-forward takes the subject and the first text part (proxmox-notify, new_forwarded_mail).</summary>
+    private async Task MailFromTheWitnessAsync()
+    {
+        // The member that has run for the longest time sends for all.
+        foreach (var host in Hosts) await TypeAsync(host, "systemctl restart actorha-agent; actorha vm list", _ => null);
+        await TypeAsync("pve1", "actorha maintenance on", _ => null);
+        const string Mail = @"Subject: \[office\] ALARM: maintenance(?:.+\n)+Content-Type: text/plain.*\n(?:.*\n){1,9}Reported by witness";
+        await Site.AwaitAsync("the mail", async () => Regex.IsMatch(await Console.ShellAsync("pve1", $"cat {Mailbox}"), Mail), Generous);
+        await TypeAsync("pve1", "actorha maintenance off", _ => null);
+    }
+
+    private async Task RenameAsync()
+    {
+        await Console.ShellAsync("pve2", "qm set 102 --name docs");
+        await Site.AwaitAsync("the name", IsListedAsync, Generous);
+        Assert.Contains("wiki", await TypeAsync("witness", "actorha vm start docs", _ => null));
+
+        async Task<bool> IsListedAsync() => (await Console.TryAsync("witness", "vm list")).Text.Contains("wiki (docs)");
     }
 
     private StandInNode Node(string host) => new(host, Hosts, $"{Shared}/store", "/etc/pve", "/run/qemu-server");

@@ -22,6 +22,7 @@ public abstract class RecoveryProcedure(ITestOutputHelper output, string pageNam
         Assert.Contains("It last had a majority at", recovery);
         Assert.Contains("mail runs on pve1", recovery);
         Assert.DoesNotContain("power-off command", recovery);
+        await RecoveredAsync();
 
         await SwitchWitnessAsync(isOn: true);
         await StepAsync("pve1", "actorha member replace witness");
@@ -44,6 +45,9 @@ public abstract class RecoveryProcedure(ITestOutputHelper output, string pageNam
         Assert.Contains(OwnSetting, await Console.ShellAsync("pve2", "cat /etc/actorha/actorha.conf"));
         Assert.Contains("ends observe mode", await TypeAsync("pve2", "actorha history --kind ProtectionBegan", _ => null));
     }
+
+    /// <summary>Runs while pve1 is the only member.</summary>
+    protected virtual Task RecoveredAsync() => Task.CompletedTask;
 
     protected virtual Task SwitchWitnessAsync(bool isOn) => isOn ? Lab.PowerOnAsync("witness") : Lab.PowerOffAsync("witness");
 

@@ -1,10 +1,11 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using ActorHa.Lab;
 
 namespace ActorHa.Site.Tests;
 
 /// <summary>A terminal on which root is logged in to a member. Unlike <see cref="MemberConsole"/>, it answers a whole dialog.</summary>
-internal sealed class RootTerminal(LabClient lab, Action<string> say)
+internal sealed partial class RootTerminal(LabClient lab, Action<string> say)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(25);
 
@@ -26,7 +27,7 @@ internal sealed class RootTerminal(LabClient lab, Action<string> say)
         var buffer = new char[1 << 16];
         while (await process.StandardOutput.ReadAsync(buffer, limit.Token) is > 0 and var count)
         {
-            var parts = (unfinished + new string(buffer, 0, count)).Split('\n');
+            var parts = ProgressLines().Replace(unfinished + new string(buffer, 0, count), "").Split('\n');
             foreach (var line in parts[..^1])
             {
                 lines.Add(line.TrimEnd());
@@ -43,4 +44,8 @@ internal sealed class RootTerminal(LabClient lab, Action<string> say)
     }
 
     private static bool IsQuestion(string line) => line is [.., ':' or ']', ' '] && !line.Contains('\r');
+
+    /// <summary>A progress line that the command has erased again.</summary>
+    [GeneratedRegex(@"(  still working \(\d+ s\)\r)+ +\r")]
+    private static partial Regex ProgressLines();
 }

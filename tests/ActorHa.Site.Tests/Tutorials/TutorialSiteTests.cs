@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using ActorHa.Dashboard.Tests;
 using ActorHa.Lab;
 using ActorHa.Lab.Demo;
+using Microsoft.Playwright;
 using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
@@ -103,7 +105,7 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
         var typed = _tokens.Index().Aggregate(command, (text, token) => text.Replace($"TOKEN{token.Index + 1}", token.Item));
         // APT asks nothing, but prints some lines in parts that look like questions.
         var mayAsk = !command.StartsWith("apt-get", StringComparison.Ordinal);
-        var (code, screen) = await TypeUntilReadyAsync(member, typed, mayAsk ? Answer : null);
+        var (code, screen) = await new RootTerminal(Lab, Say).TypeAsync(member, typed, mayAsk ? Answer : null);
         var hasFindings = code == 4 && ReadingCommand().IsMatch(command);
         Assert.True(code == 0 || hasFindings, $"{command} on {member} exited with {code}:\n{screen}");
 
@@ -122,19 +124,17 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
         }
     }
 
-    /// <summary>Repeats a command after the two failures for which the manual says so.</summary>
-    private async Task<(int Code, string Screen)> TypeUntilReadyAsync(string member, string command, Func<string, string>? answer)
+    /// <summary>Signs in to a member's dashboard in a browser.</summary>
+    private protected async Task WithDashboardAsync(string member, Func<Browser, IPage, Task> look)
     {
-        var until = _clock.Elapsed + Generous;
-        while (true)
-        {
-            var (code, screen) = await new RootTerminal(Lab, Say).TypeAsync(member, command, answer);
-            var hasNoAgent = code == 3 && command == "actorha doctor";
-            var isTooEarlyForPower = code == 1 && screen.Contains("is still configured on", StringComparison.Ordinal);
-            var mayRepeat = (hasNoAgent || isTooEarlyForPower) && _clock.Elapsed < until;
-            if (!mayRepeat) return (code, screen);
-            await Task.Delay(TimeSpan.FromSeconds(5));
-        }
+        var dashboards = LabDashboards.For(Description, isSecure: true);
+        using var forwarder = new DashboardForwarder(Description with { Dashboards = dashboards });
+        await using var browser = await Browser.StartAsync();
+        var page = await browser.OpenAsync(dashboards.UrlOf(member));
+        await page.GetByLabel("Password").FillAsync(DashboardPassword);
+        await page.Keyboard.PressAsync("Enter");
+        await page.WaitForSelectorAsync("#guests");
+        await look(browser, page);
     }
 
     private async Task FollowAsync(TutorialStep step)
@@ -156,7 +156,7 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
         _newOutputs[step] = screen;
     }
 
-    private void Say(string text)
+    protected void Say(string text)
     {
         var line = $"{_clock.Elapsed.TotalSeconds,7:0.0} s  {text}";
         output.WriteLine(line);

@@ -6,20 +6,21 @@ namespace ActorHa.Dashboard.Pages;
 /// <summary>Which buttons a page has, what they say, and how far their work is.</summary>
 internal static class DashboardActionText
 {
-    public static IEnumerable<DashboardAction> Of(VmDto vm, StatusDto status)
+    /// <summary>The actions on a guest that can work now.</summary>
+    public static IEnumerable<DashboardAction> Of(GuestRow row, DashboardSnapshot picture)
     {
-        if (status.Observing) yield break;
-        if (vm.State is VmState.Stopped or VmState.Failed or VmState.Waiting || !vm.Wanted) yield return new(Start, vm.Name);
-        foreach (var host in status.Members.Where(m => m.Role == "host" && vm.Wanted && vm.Host is not null && m.Name != vm.Host))
-            yield return new(Move, vm.Name, host.Name);
-        if (vm.Wanted || vm.State == VmState.Active) yield return new(Stop, vm.Name);
+        if (row.Vm is { } vm) return Possible(Candidates(vm, picture.Status), picture);
+        var isHostOnline = picture.Status.Members.Any(host => host.Name == row.Guest.Host && IsOnline(host));
+        var canBeAdded = isHostOnline && picture.Status.Quorate && Core.DriverCapabilities.Of(row.Guest.Driver).HasOtherStarters;
+        return canBeAdded ? [new(Protect, row.Guest.Id, row.Guest.Host!)] : [];
     }
 
-    public static IEnumerable<DashboardAction> Of(MemberDto host)
-    {
-        if (host.Off) yield return new(PowerOn, Host: host.Name);
-        yield return new(host.Standby is null ? StandbyOn : StandbyOff, Host: host.Name);
-    }
+    /// <summary>The actions on a host that can work now.</summary>
+    public static IEnumerable<DashboardAction> Of(MemberDto host, DashboardSnapshot picture) => Possible(Candidates(host), picture);
+
+    /// <summary>The actions on the whole cluster that can work now.</summary>
+    public static IEnumerable<DashboardAction> Of(DashboardSnapshot picture) =>
+        Possible([new(picture.Status.Maintenance.On ? MaintenanceOff : MaintenanceOn)], picture);
 
     /// <summary>The button, the heading of its page, and what it means.</summary>
     public static (string Button, string Title, string Meaning) Words(DashboardAction a) => a.Kind switch
@@ -30,7 +31,7 @@ internal static class DashboardActionText
         Protect => ("Protect", $"Protect {a.Vm}", "Its host checks it and takes it over, without a restart."),
         StandbyOn => ("Standby", $"Set {a.Host} to standby", "Its VMs leave one after the other, live if they can."),
         StandbyOff => ("End standby", $"End the standby of {a.Host}", "Only VMs with failback come back by themselves."),
-        MaintenanceOn => ("Maintenance", "Begin maintenance", "No VM fails over until you end it."),
+        MaintenanceOn => ("Maintenance: pause failover", "Begin maintenance", "No VM fails over until you end it."),
         MaintenanceOff => ("End maintenance", "End maintenance", "The hosts look for their VMs, and start those that should run."),
         _ => ("Power on", $"Power {a.Host} on", "Make sure that nobody is working on the machine."),
     };
@@ -56,6 +57,28 @@ internal static class DashboardActionText
             MaintenanceOff => Until(!status.Maintenance.On, "Maintenance is off", "Maintenance is on"),
             _ => Until(host is { Verdict: "alive", Admitted: true, Off: false }, $"{a.Host} is back", $"{a.Host} is not back yet{waits}"),
         };
+    }
+
+    private static IEnumerable<DashboardAction> Possible(IEnumerable<DashboardAction> actions, DashboardSnapshot picture) =>
+        picture.Status.Observing ? [] : actions.Where(picture.Accepts);
+
+    private static bool IsOnline(MemberDto member) => member is { Role: "host", Verdict: "alive" or "degraded", Off: false };
+
+    private static IEnumerable<DashboardAction> Candidates(VmDto vm, StatusDto status)
+    {
+        if (vm.IsLost) yield break;
+        if (vm.State is VmState.Stopped or VmState.Failed or VmState.Waiting || !vm.Wanted) yield return new(Start, vm.Name);
+        var mayMove = vm is { Wanted: true, Host: not null, Move: null };
+        foreach (var host in status.Members.Where(member => mayMove && IsOnline(member) && member.Name != vm.Host))
+            yield return new(Move, vm.Name, host.Name);
+        if (vm.Wanted || vm.State == VmState.Active) yield return new(Stop, vm.Name);
+    }
+
+    private static IEnumerable<DashboardAction> Candidates(MemberDto host)
+    {
+        if (host is { Off: true, Excluded: false }) yield return new(PowerOn, Host: host.Name);
+        if (host.Standby is not null) yield return new(StandbyOff, Host: host.Name);
+        else if (IsOnline(host)) yield return new(StandbyOn, Host: host.Name);
     }
 
     private static (StatusLabel, string) Until(bool isDone, string done, string meanwhile) =>

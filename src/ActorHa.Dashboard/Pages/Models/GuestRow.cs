@@ -1,0 +1,41 @@
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Dashboard.Pages;
+
+/// <summary>A guest in the overview's table.</summary>
+/// <param name="Guest">The guest as <c>actorha vm list</c> shows it.</param>
+/// <param name="Vm">Its status; null for an unmanaged guest.</param>
+internal sealed record GuestRow(ListedGuestDto Guest, VmDto? Vm)
+{
+    /// <summary>The guest's name in the address of its page.</summary>
+    public string Id => Guest.Managed ? Guest.Name : Guest.Id;
+
+    public StatusLabel State => Vm is null ? new(Guest.Running ? "running" : "stopped", StatusTone.Idle) : PageText.LabelOf(Vm);
+
+    public StatusLabel Protection => new(Guest.ProtectionName, Guest.Protection switch
+    {
+        GuestProtection.Protected => StatusTone.Good,
+        GuestProtection.Ignored => StatusTone.Idle,
+        _ => StatusTone.Warn,
+    });
+
+    /// <summary>The words by which the filter finds the guest.</summary>
+    public string Words => $"{Guest.Name} {Guest.Alias} {Guest.Id} {Guest.Host} {State.Text} {Protection.Text}";
+
+    /// <summary>All guests, those in trouble first.</summary>
+    public static List<GuestRow> AllOf(DashboardSnapshot picture)
+    {
+        var vms = picture.Status.Vms.ToDictionary(vm => vm.Name);
+        var rows = picture.Guests.Select(guest => new GuestRow(guest, guest.Managed ? vms.GetValueOrDefault(guest.Name) : null));
+        return [.. rows.OrderBy(row => row.State.Tone != StatusTone.Bad).ThenBy(row => row.Protection.Tone)];
+    }
+
+    /// <summary>Why the guest is in its state, or unprotected. Empty where the headline says that for all.</summary>
+    public string Note(DashboardSnapshot picture)
+    {
+        if (Vm is { IsLost: true } || (Guest.Managed && picture.Status.Observing)) return "";
+        var isOfHost = picture.Forecast.Hosts.Any(host => host.Obstacle == Guest.Reason);
+        var isUnusual = State.Tone is StatusTone.Bad or StatusTone.Warn;
+        return isUnusual || isOfHost || Guest.Reason.Length == 0 ? Vm?.Reason ?? "" : Guest.Explanation;
+    }
+}
