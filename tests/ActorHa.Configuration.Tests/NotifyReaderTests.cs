@@ -23,7 +23,7 @@ public sealed class NotifyReaderTests
     }
 
     [Theory]
-    [InlineData("x { by = pigeon }", "cluster.notify.x.by: found pigeon, expected command or mail or webhook")]
+    [InlineData("x { by = pigeon }", "cluster.notify.x.by: found pigeon, expected command or local-mail or mail or webhook")]
     [InlineData("x { by = mail, server = mail.example.org, from = \"a@b\", to = [ \"a@b\" ] }", "expected a mail server with its port")]
     [InlineData("x { by = mail, server = \"m:25\", from = nobody, to = [ \"a@b\" ] }", "x.from: found nobody, expected a mail address")]
     [InlineData(

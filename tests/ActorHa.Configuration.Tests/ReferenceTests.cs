@@ -15,6 +15,7 @@ public sealed class ReferenceTests
         ("cluster.devices.s", "templates.devices.shelly"),
         ("cluster.devices.t", "templates.devices.tasmota"),
         ("cluster.notify.m", "templates.notify.mail"),
+        ("cluster.notify.l", "templates.notify.local-mail"),
         ("cluster.notify.w", "templates.notify.webhook"),
         ("cluster.notify.c", "templates.notify.command"),
         ("cluster.vms.v.health.probes.p", "templates.probe"), ("cluster.vms.v.health", "templates.health"),
@@ -96,6 +97,7 @@ public sealed class ReferenceTests
               witnesses = [ w ]
               notify { m { by = mail, server = "a:1", from = "a@b", to = [ "a@b" ], user = u }
                 w { by = webhook, url = "http://a" }
+                l { by = local-mail }
                 c { by = command, command = [ /x ] } }
               vms { v { memory = 1M, definition = [ x ], health.probes.p.guest-agent = yes } } }
             member { name = h, cluster = c
