@@ -22,7 +22,7 @@ public sealed class StatusBuilder(
     Func<DecisionSnapshot, IEnumerable<AlarmDto>> alarms,
     HistoryStatusMapper? history = null)
 {
-    /// <summary>An agent that has had no quorum after this time is no longer called starting.</summary>
+    /// <summary>An agent that has not recorded its start after this time is no longer called starting.</summary>
     private static readonly TimeSpan StartsWithin = TimeSpan.FromSeconds(30);
 
     /// <summary>A recovery is proposed only to a host that has been without a quorum for this long.</summary>
@@ -31,9 +31,9 @@ public sealed class StatusBuilder(
     /// <summary>For how long this agent has been running.</summary>
     public Func<TimeSpan> Uptime { get; init; } = () => TimeSpan.MaxValue;
 
-    /// <summary>Whether the agent is still waiting for its first quorum, and knows nothing that would prevent it.</summary>
+    /// <summary>Whether the agent has not yet recorded its start, and knows nothing that would prevent that.</summary>
     public bool IsStarting =>
-        !readModel.HasHadQuorum && Uptime() < StartsWithin && (readModel.Now?.ReadOnly ?? WhyExcluded() ?? WhyNobodyAnswers()) is null;
+        !readModel.HasStarted && Uptime() < StartsWithin && (readModel.Now?.ReadOnly ?? WhyExcluded() ?? WhyNobodyAnswers()) is null;
 
     /// <summary>A known reason why etcd cannot be reached, such as an expired certificate; otherwise null.</summary>
     public Func<string?> WhyNobodyAnswers { get; init; } = () => null;
@@ -57,7 +57,9 @@ public sealed class StatusBuilder(
     /// <summary>Builds the current status.</summary>
     public StatusDto Build()
     {
-        if (readModel.Now is not { } now) return Unread() with { Starting = IsStarting };
+        // This is read first, so that the state from before the start never counts as current.
+        var isStarting = IsStarting;
+        if (readModel.Now is not { } now) return Unread() with { Starting = isStarting };
         var (s, v) = (now.State, now.View);
         var waits = now.Refusals.Where(r => !r.Alarm).Select(r => new RefusalDto(r.Subject, r.Because));
         var vms = new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.All.Select(WithPause);
@@ -77,7 +79,7 @@ public sealed class StatusBuilder(
             Vms: [.. vms.Select(new ReplicationStatusMapper(s, v, SnapshotOn).Add)],
             Beats: Beats(beats()))
         {
-            Starting = IsStarting && !v.Quorate,
+            Starting = isStarting,
             Observing = s.IsObserving,
             Stopped = s.IsStopped,
             RecoveryAdvice = CouldRecover(now) ? LastHost.Advice : null,

@@ -22,7 +22,7 @@ public sealed class ClusterReadModel
     private long _entryBytes;
     private DecisionSnapshot? _now;
     private DecisionSnapshot? _first;
-    private volatile bool _hasHadQuorum;
+    private volatile bool _hasStarted;
 
     /// <summary>The newest snapshot; null before the decision loop's first run.</summary>
     public DecisionSnapshot? Now => Volatile.Read(ref _now);
@@ -33,8 +33,8 @@ public sealed class ClusterReadModel
     /// <summary>The state when this agent had first read the whole journal, before it recorded anything; null until then.</summary>
     public DecisionSnapshot? First => Volatile.Read(ref _first);
 
-    /// <summary>Whether this agent has ever had a quorum after it had read the whole journal.</summary>
-    public bool HasHadQuorum => _hasHadQuorum;
+    /// <summary>Whether this agent has had a quorum and has recorded its start. Before that, the state may be of an earlier boot.</summary>
+    public bool HasStarted => _hasStarted;
 
     /// <summary>The newest configurations that were stored whole, with their texts; oldest first.</summary>
     public IReadOnlyList<ConfigurationApplied> Configurations()
@@ -49,7 +49,9 @@ public sealed class ClusterReadModel
     {
         Volatile.Write(ref _now, snapshot);
         if (hasRead && _first is null) Volatile.Write(ref _first, snapshot);
-        if (hasRead && snapshot.View.Quorate) _hasHadQuorum = true;
+        if (_hasStarted || !hasRead || !snapshot.View.Quorate) return;
+        var (state, view) = (snapshot.State, snapshot.View);
+        _hasStarted = state.ConfigNumber == 0 || state.Agents.GetValueOrDefault(view.Self) == view.Run;
     }
 
     /// <summary>Keeps an entry.</summary>

@@ -39,7 +39,7 @@ public sealed record StatusDto(
     /// <summary>The cluster is in observe mode: it switches, starts, stops and changes nothing.</summary>
     public bool Observing { get; init; }
 
-    /// <summary>The agent has just started, and has had no quorum yet. Left out of the JSON otherwise.</summary>
+    /// <summary>The agent is starting, so the rest may be incomplete or old. Left out of the JSON otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Starting { get; init; }
 

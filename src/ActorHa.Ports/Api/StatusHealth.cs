@@ -11,7 +11,7 @@ public static class StatusHealth
     /// <summary>The first reason against <see cref="IsHealthy"/>; null if there is none.</summary>
     public static string? WhyUnhealthy(this StatusDto status)
     {
-        if (status.Starting) return $"the agent of {status.Member} is starting, and has no quorum yet ({status.QuorateDetail})";
+        if (status.Starting) return $"the agent of {status.Member} is starting ({status.QuorateDetail})";
         if (!status.Quorate) return $"{status.Member} has no quorum";
         if (status.ConfigNumber == 0) return "no configuration has been applied";
         // Nothing is recovered meanwhile, and a VM that has ended still counts as active.

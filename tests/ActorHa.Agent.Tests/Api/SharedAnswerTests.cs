@@ -93,6 +93,15 @@ public sealed class SharedAnswerTests
     }
 
     [Fact]
+    public void An_agent_with_a_quorum_is_starting_until_the_journal_has_its_start()
+    {
+        _state = _state with { ConfigNumber = 1 };
+        Assert.Contains("is starting", Status().WhyUnhealthy());
+        _state = _state with { Agents = _state.Agents.SetItem(Self, _view.Run) };
+        Assert.False(Status().Starting);
+    }
+
+    [Fact]
     public void A_delayed_failover_counts_from_the_last_heartbeat_and_its_start_names_the_lost_host()
     {
         Run(Mail);

@@ -47,9 +47,7 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
         new LabNetwork(Description).SetBmc("pve1", isReachable: true);
         await StepAsync("pve2", "actorha power on pve1");
         await AwaitHealthAsync();
-        var move = StepAsync("pve2", "actorha vm move VM pve1");
-        while (!move.IsCompleted) Assert.All((await Site.StatusAsync("pve2"))?.Vms ?? [], vm => Assert.Null(vm.IfHostFails));
-        await move;
+        await StepAsync("pve2", "actorha vm move VM pve1");
         await AwaitMailAsync("pve1");
         await AssertViewsAgreeAsync("pve1", GuestProtection.Protected);
     }
@@ -75,12 +73,6 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
 
     protected override Task RecoveredAsync() =>
         AssertViewsAgreeAsync("pve1", GuestProtection.Unprotected, "actorha member replace witness");
-
-    private async Task AssertViewsAgreeAsync(string member, GuestProtection protection, string? nextStep = null)
-    {
-        var views = await SiteViews.ReadAsync(Console, member);
-        await WithDashboardAsync(member, (_, page) => views.AssertAgreementAsync(page, protection, nextStep));
-    }
 
     /// <summary>The notifications so far, with those in summaries.</summary>
     private List<JsonNode> Notices() =>

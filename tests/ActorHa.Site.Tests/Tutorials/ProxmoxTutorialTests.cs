@@ -39,6 +39,7 @@ public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : RecoveryPro
         var taskLog = await Console.ShellAsync("pve2", "find /run/actorha* -name 101.start -exec cat {} +");
         Assert.Contains("Started by ActorHa: failover, pve1 was proven off", taskLog);
         await OpenDashboardAsync();
+        await MoveLiveAsync();
         await MailFromTheWitnessAsync();
         await RenameAsync();
         await RecoverAndMakeWholeAsync("qm start 101");
@@ -85,6 +86,23 @@ public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : RecoveryPro
         const string Mail = @"Subject: \[office\] ALARM: maintenance(?:.+\n)+Content-Type: text/plain.*\n(?:.*\n){1,9}Reported by witness";
         await Site.AwaitAsync("the mail", async () => Regex.IsMatch(await Console.ShellAsync("pve1", $"cat {Mailbox}"), Mail), Generous);
         await TypeAsync("pve1", "actorha maintenance off", _ => null);
+    }
+
+    private async Task MoveLiveAsync()
+    {
+        foreach (var host in Hosts)
+        {
+            var move = TypeAsync("pve1", $"actorha vm move mail {host} --live", _ => null);
+            while (!move.IsCompleted)
+            {
+                Assert.All((await Site.StatusAsync("pve1"))?.Vms ?? [], vm => Assert.Null(vm.IfHostFails));
+                var list = await Site.GetAsync<GuestListDto>("pve1", ApiContract.Guests);
+                Assert.All(list?.Guests ?? [], guest => Assert.Equal(GuestProtection.Protected, guest.Protection));
+                await Task.Delay(100);
+            }
+            await move;
+        }
+        await AssertViewsAgreeAsync("pve1", GuestProtection.Protected);
     }
 
     private async Task RenameAsync()

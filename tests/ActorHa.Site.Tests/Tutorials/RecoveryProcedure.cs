@@ -69,6 +69,12 @@ public abstract class RecoveryProcedure(ITestOutputHelper output, string pageNam
     protected Task AwaitStatusAsync(string member, string advice) => Site.AwaitAsync($"the advice {advice}", async () =>
         (await Console.TryAsync(member, "status")).Text.ReplaceLineEndings(" ").Contains(advice, StringComparison.Ordinal), Generous);
 
+    protected async Task AssertViewsAgreeAsync(string member, GuestProtection protection, string? nextStep = null)
+    {
+        var views = await SiteViews.ReadAsync(Console, member);
+        await WithDashboardAsync(member, (_, page) => views.AssertAgreementAsync(page, protection, nextStep));
+    }
+
     protected Task AwaitHealthAsync() =>
         Site.AwaitAsync("health", async () => (await Site.StatusAsync("pve1"))?.IsHealthy() == true, Generous);
 

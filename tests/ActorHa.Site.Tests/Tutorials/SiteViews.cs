@@ -5,14 +5,14 @@ using static Microsoft.Playwright.Assertions;
 
 namespace ActorHa.Site.Tests;
 
-/// <summary>What <c>status</c>, <c>vm list</c>, <c>forecast</c> and <c>doctor</c> print on one member of a site with one guest.</summary>
+/// <summary>What <c>status</c>, <c>vm list</c>, <c>forecast</c> and <c>doctor</c> print on one member about the guest mail.</summary>
 internal sealed record SiteViews(StatusDto Status, ListedGuestDto Guest, ForecastDto Forecast, FindingDto[] Findings)
 {
     public static async Task<SiteViews> ReadAsync(MemberConsole console, string member)
     {
         return new(
             await JsonAsync<StatusDto>("status"),
-            (await JsonAsync<GuestListDto>("vm list")).Guests.Single(),
+            (await JsonAsync<GuestListDto>("vm list")).Guests.Single(guest => guest.Name == "mail"),
             await JsonAsync<ForecastDto>("forecast"),
             await JsonAsync<FindingDto[]>("doctor"));
 
@@ -31,7 +31,7 @@ internal sealed record SiteViews(StatusDto Status, ListedGuestDto Guest, Forecas
         if (nextStep is not null) Assert.Contains(Findings, finding => $"{finding.Problem} {finding.Fix}".Contains(nextStep));
         Assert.DoesNotContain(Findings, finding => finding.Fix.Contains("member add"));
 
-        await Expect(dashboard.Locator("[data-vm] .state")).ToHaveTextAsync([Guest.State!, Guest.ProtectionName]);
+        await Expect(dashboard.Locator("[data-vm=mail] .state")).ToHaveTextAsync([Guest.State!, Guest.ProtectionName]);
         await Expect(dashboard.Locator(".next code")).ToHaveTextAsync(nextStep is null ? [] : new[] { nextStep });
         foreach (var host in Status.Members.Where(member => member is { Role: "host", Off: false }))
         {

@@ -21,7 +21,7 @@ internal sealed record OverviewHeadline(string Word, string Sentence, StatusTone
     public static OverviewHeadline Of(DashboardSnapshot picture)
     {
         var status = picture.Status;
-        if (status.Starting) return new("Starting", $"The agent of {status.Member} is waiting for its first quorum.", StatusTone.Warn);
+        if (status.Starting) return new("Starting", $"The agent of {status.Member} has not joined the others yet.", StatusTone.Warn);
         var outdated = $"{status.Member} has no quorum, so what it shows may be out of date. {status.RecoveryAdvice}".TrimEnd();
         if (!status.Quorate) return new("Unknown", outdated, StatusTone.Bad);
         if (status.Situation is not { } situation) return Forecast(picture);
