@@ -63,11 +63,13 @@ public sealed class Liveness(WorldModel world, Plan plan)
             var (orders, back, resets, acts, left) = (world.Audit.Orders + world.Audit.Late, Back, Resets, Acts, world.Audit.Left);
             // The proof of a lost host may turn a wait for memory into one that needs an operator.
             var provenOff = ProvenOff;
+            // A person may come back to a guest that they have shut down only after the faults have ended.
+            var tasks = world.TasksBegun;
             world.Run(3);
             seconds += 3;
             if (Missing(stays: true) is not { } lost) return;
             if (world.Audit.Orders + world.Audit.Late == orders && Back == back && Resets == resets && Acts == acts
-                && world.Audit.Left == left && ProvenOff == provenOff)
+                && world.Audit.Left == left && ProvenOff == provenOff && world.TasksBegun == tasks)
             {
                 world.Audit.Breach("I6", $"it did not stay healthy: {lost}");
                 return;
