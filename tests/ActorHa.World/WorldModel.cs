@@ -117,7 +117,7 @@ public sealed class WorldModel
     internal HashSet<(int Member, int Life, VmName Vm, long Migration)> Tunnels { get; } = [];
 
     /// <summary>Tasks of people so far.</summary>
-    internal int TasksBegun { get; set; }
+    public int TasksBegun { get; internal set; }
 
     /// <summary>The checks.</summary>
     public Audit Audit { get; }
