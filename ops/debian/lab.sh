@@ -71,10 +71,12 @@ witness_group() { echo "$(findmnt -n -t cgroup2 -o TARGET | head -n 1)/$namespac
 boot_witness() {
   local dir=$lab/witness
   mkdir -p "$dir"/{upper,work,root} "$(witness_group)"
-  ip netns add $namespace-witness
-  ip -n $namespace link add witness master br0 up type veth peer name eth0 netns $namespace-witness
-  ip -n $namespace-witness addr add 192.0.2.13/24 dev eth0
-  ip -n $namespace-witness link set eth0 up
+  if [ ! -e /run/netns/$namespace-witness ]; then
+    ip netns add $namespace-witness
+    ip -n $namespace link add witness master br0 up type veth peer name eth0 netns $namespace-witness
+    ip -n $namespace-witness addr add 192.0.2.13/24 dev eth0
+    ip -n $namespace-witness link set eth0 up
+  fi
   (
     echo $BASHPID >"$(witness_group)/cgroup.procs"
     exec setsid nsenter --net=/run/netns/$namespace-witness unshare --mount --pid --uts --ipc --cgroup --fork --kill-child bash -ec "

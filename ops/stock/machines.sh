@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The machines of ops/stock-lab: Debian 13 that boots through GRUB, its initramfs and systemd in QEMU. Source it after debian/lab.sh.
 # They need neither KVM nor a loop device.
-# shellcheck disable=SC2154 # machine.sh sets roots.
+# shellcheck disable=SC2034,SC2154 # machine.sh sets roots, and lab.sh reads namespace.
 
 lab=/var/tmp/actorha-stock-lab
 namespace=actorha-stock
