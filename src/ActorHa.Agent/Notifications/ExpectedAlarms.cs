@@ -25,6 +25,8 @@ public sealed class ExpectedAlarms(ClusterState s, View v, ClusterReadModel read
         if (subject == TestGuest.Value) return IsTesting;
         var (kind, member) = (AlarmKinds.Named(alarm.Name), new MemberName(subject));
         if (kind == AlarmKind.SetMayStrike) return IsRecovering || IsUnderTest(member);
+        // The subject names two members. A lost one has the old key from its boot until its join.
+        if (kind == AlarmKind.HeartbeatKey) return IsRecovering && subject.Split(' ').Any(name => s.Lost.Contains(new(name)));
         if (!kind.FollowsFromAbsence()) return false;
         if (IsRecovering && LostMembers.Of(s).Contains(member)) return true;
         var isOfFencing = kind is AlarmKind.NotProtected or AlarmKind.NotProvenOff;

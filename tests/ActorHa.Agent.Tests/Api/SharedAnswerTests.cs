@@ -138,6 +138,7 @@ public sealed class SharedAnswerTests
         _state = _state with { Lost = [Witness], Restored = _state.Index };
         Pass(TimeSpan.FromMinutes(minutes));
         Assert.Equal(isQuiet, IsExpected("no-tolerance", Witness));
+        Assert.Equal(isQuiet, IsExpected("heartbeat-key", new($"{Self} and {Witness}")));
     }
 
     /// <summary>Allocated bytes stand for time here, because they are the same on every machine.</summary>
