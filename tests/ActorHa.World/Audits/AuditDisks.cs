@@ -128,6 +128,8 @@ public sealed partial class Audit
                 foreach (var process in world.Member(reported.Host).Machine.Processes.Where(p => reported.Running.Any(r => r.Pid == p.Pid)))
                 {
                     var configured = world.Storage.Configured(process.Vm);
+                    // A guest that people have started unmanaged gets its disks only here. If one was replaced, they went back to it.
+                    if (process.Guest.Disks is null) _replacements.RemoveAll(r => configured?.Has(r.Old) == true);
                     process.Guest.Disks ??= configured;
                     // A report names no disks, so a change of disks that the restore has lost stays lost (docs/safety.md).
                     if (Equals(process.Guest.Disks, configured)) _unreported.Remove(process.Guest);
