@@ -109,13 +109,16 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
         await AwaitMailAsync("pve2");
     }
 
-    /// <summary>pve2 is replaced while it is off, returns, and leaves.</summary>
+    /// <summary>pve2 fails with the domain of mail defined, is replaced, returns, and leaves.</summary>
     private async Task LeaveForGoodAsync()
     {
+        await TypeAsync("pve1", "actorha vm move mail pve2 --offline", _ => null);
         await Lab.PowerOffAsync("pve2");
+        await AwaitMailAsync("pve1");
         await Site.AwaitAsync("silence", async () => (await Site.StatusAsync("pve1"))?.Members[1].BeatAgeMs > 15_000, Generous);
         await StepAsync("pve1", "actorha member replace pve2");
         await Lab.PowerOnAsync("pve2");
+        await Console.BootedAsync("pve2");
         await AwaitStatusAsync("pve2", "new CA");
         await StepAsync("pve2", "actorha member remove pve2");
         Assert.Equal("", await Console.ShellAsync("pve2", "virsh list --all --name"));
