@@ -170,7 +170,6 @@ internal sealed class EverydayRun
         {
             outcome.IsOff = !host.Machine.Powered;
             outcome.Cuts = _world.Hits.Count(hit => hit.Host == host.Name);
-            outcome.HasUnansweredCommand = _world.FenceLevels.Exists(level => level.Unheard.Contains(host.Name));
             outcome.Resets = host.Watchdog.Resets;
             outcome.Boot = (host.Machine.BootTime ?? _world.BootTime).TotalSeconds;
         }

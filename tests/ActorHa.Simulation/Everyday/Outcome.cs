@@ -55,9 +55,6 @@ public sealed record HostOutcome(string Name)
     /// <summary>How often a fence device has cut its power.</summary>
     public int Cuts { get; set; }
 
-    /// <summary>Whether a power-off command for it was sent to a device that did not hear it.</summary>
-    public bool HasUnansweredCommand { get; set; }
-
     /// <summary>How often its watchdog has reset it.</summary>
     public int Resets { get; set; }
 

@@ -13,7 +13,6 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
 
     private const double IsolationLimit = 120;
     private const double StartupGrace = 60;
-    private const double CommandLifetime = 180;
 
     /// <summary>All of them.</summary>
     public static readonly ImmutableArray<Price> All =
@@ -43,11 +42,6 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
             "After a power failure, the first host listens 60 s (`startup-grace`) for the other, which may have "
             + "[gone on alone](safety.md#the-last-host). Without that wait, guests could run twice.",
             IsOfTheBootWait),
-        new(
-            "late command",
-            "A host whose fence device has not answered a power-off gets no guests for 81 s to 3 min, by its driver, because that "
-            + "command could still cut its power. This delays the guests that cannot fail over.",
-            IsOfALateCommand),
     ];
 
     /// <summary>The first that explains a worse result; null = none.</summary>
@@ -86,12 +80,6 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
         var explained = c.Plain.Hosts[harm.Host].WithoutMajority + StartupGrace + Start;
         return haveAllLostPower && harm.Kind == HarmKind.DownLonger && harm.Seconds <= explained;
     }
-
-    private static bool IsOfALateCommand(Comparison c, Harm harm) =>
-        harm.Guest is { FailsOver: false }
-        && c.Protected.Hosts[harm.Host].HasUnansweredCommand
-        && WasRightlyFenced(c, harm.Host)
-        && IsDelay(harm, CommandLifetime);
 
     private static bool IsOfAFence(Comparison c, Harm harm)
     {

@@ -25,9 +25,6 @@ public sealed class SimFenceLevel(WorldModel world)
     /// <summary>What kind they are.</summary>
     public DeviceKind Kind { get; internal set; }
 
-    /// <summary>The hosts for which a power-off command was sent that it has not heard.</summary>
-    public HashSet<MemberName> Unheard { get; } = [];
-
     /// <summary>Does not answer.</summary>
     public bool Silent { get; set; }
 
@@ -164,7 +161,6 @@ public sealed class SimFenceLevel(WorldModel world)
             return;
         }
 
-        if (!Hears(by, target)) Unheard.Add(target.Name);
         if (!Hears(by, target)) { Later(by, Patience, () => told(new(false, false, "no answer"))); return; }
         bool Takes() => stamp.Boots == _boots && (EngineTime - stamp.Time).Duration() <= OwnWindow;
         void Effect()
