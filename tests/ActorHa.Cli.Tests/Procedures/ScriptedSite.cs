@@ -46,6 +46,10 @@ internal sealed class ScriptedSite : IAsyncDisposable
     /// <summary>Is called after each act, before it is answered.</summary>
     public Action<string> AfterAct { get; set; } = _ => { };
 
+    /// <summary>The notifications that the commands have asked for, as JSON.</summary>
+    public IEnumerable<string> Notices =>
+        _agent.Heard.Where(heard => heard.Request == $"POST {ApiContract.NotifyProcedure}").Select(heard => heard.Body);
+
     public bool CommandFails { get; set; }
 
     public bool RefusesLiveMoves { get; set; }

@@ -22,6 +22,7 @@ public sealed class UpdateTests
         Assert.Equal(Steps[..10], site.Acts);
         Assert.EndsWith("All hosts are updated.\n", (await site.RunAsync(AfterReboot)).Out);
         Assert.Equal(Steps, site.Acts);
+        Assert.Collection(site.Notices, first => Assert.Contains("is updating", first), last => Assert.Contains("has finished", last));
     }
 
     [Theory]

@@ -61,6 +61,7 @@ internal sealed class TestMachine : TimeProvider, IDisposable
     {
         const string program = FenceAgentPackage.IpmiTool;
         With(program, $"#!/bin/sh\n[ \"$IPMI_PASSWORD\" = {Password} ] || {{ echo '> RAKP 2 HMAC is invalid' >&2; exit 1; }}\n"
+            + "printf 'RAW REQ (channel=0x0 netfn=0x0 lun=0x0 cmd=0x1 data_len=0)\\nRAW RSP (3 bytes)\\n' >&2\n"
             + "echo ' 01 00 00'\n");
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(Host.At(program), UnixFileMode.UserRead | UnixFileMode.UserExecute);
         return this;
