@@ -29,6 +29,7 @@ public sealed class CopiedLinesTests
           notify {
             ops { by = mail, server = "mail.example.org:587", from = "actorha@example.org", to = [ "ann@example.org" ] }
             chat { by = webhook, url = "https://chat.example.org/hooks/ops" }
+            root { by = local-mail }
             pager { by = command, command = [ /usr/local/bin/page ] }
           }
         }
@@ -56,6 +57,7 @@ public sealed class CopiedLinesTests
         ("templates.health", "cluster.vms.mail.health"), ("templates.probe", "cluster.vms.mail.health.probes.agent"),
         ("templates.vm", "cluster.vms.lists"), ("templates.notify.mail", "cluster.notify.ops"),
         ("templates.notify.webhook", "cluster.notify.chat"), ("templates.notify.command", "cluster.notify.pager"),
+        ("templates.notify.local-mail", "cluster.notify.root"),
         ("templates.peer", "member.peers.rainbowdash"), ("templates.secrets", "member.secrets"),
     ];
 

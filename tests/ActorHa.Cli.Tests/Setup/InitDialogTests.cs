@@ -82,7 +82,7 @@ public sealed class InitDialogTests : IDisposable
     {
         _machine.WithIpmiTool();
         var choices = (await RunAsync(new StringReader($"{Ipmi}{Password} \n{Password}\ny\n")))!;
-        Assert.Contains("refuses the password of fencer (check the password: it ends with a space)", _said.ToString());
+        Assert.Matches(@"refuses the password of fencer.* \(check the password: it ends with a space\)", _said.ToString());
         Assert.Equal((Password, 0), (choices.Passwords["ipmi-password"], choices.DeviceFaults.Count));
     }
 
