@@ -33,7 +33,7 @@ public sealed class UpdateCommandLineTests
         grep 'default = 2' root/etc/sample.conf.dpkg-dist
         """;
 
-    [NeedsFact("bash apt-get dpkg-deb", root: true)]
+    [NeedsFact("bash apt-get dpkg-deb", root: true), Trait("Needs", "root")]
     public async Task It_upgrades_a_package_and_keeps_its_edited_configuration_file()
     {
         var page = Page.All.Single(page => page.Path == "docs/update.md").Text;
