@@ -191,7 +191,7 @@ public sealed class WorkerActors(
     private Dictionary<VmName, VmDefinition> DefinitionsOf(ClusterState state)
     {
         // A member of an older version would not recognise a process that runs under the guest's original name.
-        var keepsNames = state.AllRead(new VmDefinedAgain(default, who.Name));
+        var keepsNames = state.AllHave(Feature.OriginalGuestNames);
         return state.Config.Vms.ToDictionary(vm => vm.Key, vm => new VmDefinition(vm.Value.Driver, vm.Value.Definition)
         {
             Identity = VmIdentity.Of(state, vm.Key),

@@ -24,7 +24,6 @@ public sealed class MemberStatusCollector(
     // This timeout lets <c>actorha status</c> answer within a second even if a member is dead.
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan AlarmAfter = TimeSpan.FromSeconds(60);
-    private static readonly Version FirstReportingVersion = new(0, 2, 0);
     private volatile ClusterContext? _context;
 
     /// <inheritdoc/>
@@ -66,8 +65,7 @@ public sealed class MemberStatusCollector(
         }
     }
 
-    private static bool IsOld(ClusterState state, MemberName member) =>
-        state.Agents.TryGetValue(member, out var run) && run.Version < FirstReportingVersion;
+    private static bool IsOld(ClusterState state, MemberName member) => state.Lacks(member, Feature.MemberStatus);
 
     private async Task<MemberWordDto> AskAsync(MemberName member, ClusterSystemState now, ClusterState state)
     {

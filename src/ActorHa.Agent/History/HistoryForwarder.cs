@@ -29,7 +29,6 @@ public sealed class HistoryForwarder(Func<HistoryQuery, HistoryDto> answerHere, 
 
     // With two hosts, less than the 10 s for which actorha waits.
     private static readonly TimeSpan HostTimeout = TimeSpan.FromSeconds(4);
-    private static readonly Version Since = new(0, 3, 0);
     private volatile ClusterContext? _cluster;
 
     /// <summary>False: this member asks a host.</summary>
@@ -64,7 +63,7 @@ public sealed class HistoryForwarder(Func<HistoryQuery, HistoryDto> answerHere, 
     /// <summary>The other hosts that know the request; those whose heartbeats arrive come first.</summary>
     private IEnumerable<MemberName> Hosts() => known() is not { } now ? [] : now.State.Config.Hosts.Keys
         .Where(host => host != now.View.Self)
-        .Where(host => now.State.Agents.TryGetValue(host, out var run) && run.Version >= Since)
+        .Where(host => now.State.Has(host, Feature.HistoryRequests))
         .OrderByDescending(host => now.View.Peer(host).IsHeard);
 
     private async Task<HistoryDto?> AskAsync(MemberName host, HistoryQuery query)

@@ -60,7 +60,7 @@ internal sealed class MoveWatcher(CommandContext call, VmCommand order, bool toT
     /// </summary>
     private static bool IsOlderAgent(SiteDto? site, string member) =>
         site?.Members.FirstOrDefault(m => m.Name == member)?.Version is not { } text
-        || (Version.TryParse(text, out var version) && version < new Version(0, 3, 0));
+        || (Version.TryParse(text, out var version) && !Core.Feature.LiveMigration.IsIn(version));
 
     private async Task<int> FollowAsync(long index, StatusDto before)
     {

@@ -48,7 +48,8 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
         return new(storage, targets, pullsCord) { Undrilled = undrilled };
     }
 
-    private static bool IsTooOld(MemberWordDto member) => Version.TryParse(member.Version, out var version) && version < new Version(0, 6);
+    private static bool IsTooOld(MemberWordDto member) =>
+        Version.TryParse(member.Version, out var version) && !Core.Feature.DrillOfOneLevel.IsIn(version);
 
     public IEnumerable<string> Describe()
     {

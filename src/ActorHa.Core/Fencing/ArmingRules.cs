@@ -56,8 +56,8 @@ internal static class ArmingRules
 
     private static string? WhyUnprotected(ClusterState s, View v, in ConfiguredHost configured, Protection? check)
     {
-        if (check is { ForeignGuids.IsEmpty: false } && !s.AllRead(new ForeignGuidFound(configured.Host, "", null)))
-            return $"{check.Detail}; until all members run 0.6.0, that also needs check-guid = no";
+        if (check is { ForeignGuids.IsEmpty: false } && !s.AllHave(Feature.ForeignGuids))
+            return $"{check.Detail}; until all members run {Feature.ForeignGuids.Release}, that also needs check-guid = no";
         var awaitsHost = OnlyHostsArm(s) && configured.State.Armed != configured.Fingerprint;
         if (check is { Wrong: false } && awaitsHost) return WhyNoHostArms(v, check);
         if (check is { Ready: false }) return check.Detail;

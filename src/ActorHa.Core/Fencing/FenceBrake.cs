@@ -3,8 +3,6 @@ namespace ActorHa.Core;
 /// <summary>Rule 8: how many hosts may be fenced at once, and how many must stay eligible.</summary>
 internal static class FenceBrake
 {
-    private static readonly FenceRequested LeavingHalf = new(Epoch.None, default, Incarnation.None, default, null) { LeavesHalf = true };
-
     /// <summary>
     /// Rule 8: of two hosts, at most one has a fence pending. Of more, a majority stays eligible, which prevents mass fencing.
     /// </summary>
@@ -28,7 +26,7 @@ internal static class FenceBrake
     /// host still responds, because the quorum may depend on its etcd member.
     /// </summary>
     public static bool MayLeaveHalf(ClusterState s, Verdict verdict) =>
-        verdict is Verdict.Silent or Verdict.PoweredOff && s.AllRead(LeavingHalf);
+        verdict is Verdict.Silent or Verdict.PoweredOff && s.AllHave(Feature.HalfOfTheHostsFenced);
 
     /// <summary>
     /// The next request, which <see cref="WhyNot"/> has allowed. Earlier versions can read it if they would have allowed it.

@@ -23,7 +23,7 @@ public sealed record HostInventory(Incarnation Incarnation)
 
     /// <summary>A guest as all members can read it.</summary>
     internal static HostGuest Recordable(ClusterState s, HostGuest guest) =>
-        guest.IsRunning && s.AllRead(new InventoryChanged(default, default, [guest], [])) ? guest : guest with { MemoryMb = 0 };
+        guest.IsRunning && s.AllHave(Feature.GuestMemory) ? guest : guest with { MemoryMb = 0 };
 
     /// <summary>The unmanaged guests of a host, as it last reported them.</summary>
     public static IEnumerable<HostGuest> Unmanaged(ClusterState s, MemberName host)

@@ -77,7 +77,7 @@ internal static class CheckpointRules
     {
         var last = s.Checkpoint ?? None;
         if (!IsDue(s, v, last) || !s.IsPresentBoot(v)) return null;
-        if (!s.AllRead(Taken) || v.SinceLearned(last.Index) < MinInterval) return null;
+        if (!s.AllHave(Feature.Checkpoints) || v.SinceLearned(last.Index) < MinInterval) return null;
         if (IsFailingOverOrMigrating(s, v)) return null;
         var deletable = new JournalHead(v.Growth.Generation, last.Index, "").Position;
         if (v.Growth.Archived <= deletable) return null;

@@ -14,15 +14,13 @@ public sealed record ConfigPatch(ImmutableArray<TextPiece> Text, ImmutableArray<
     /// <summary>A shorter text saves too little to give up the way back to 0.4.0 for it.</summary>
     private const int LongText = 8 << 10;
 
-    private static readonly Version FirstVersion = new(0, 5, 0);
-
     /// <summary>The events with a patch in place of a whole configuration, if all members can read that.</summary>
     /// <param name="before">The state before the events.</param>
     /// <param name="events">The events of one entry.</param>
     public static ImmutableArray<Event> Shorten(ClusterState before, ImmutableArray<Event> events)
     {
         if (before.ConfigNumber == 0 || events.OfType<ConfigurationApplied>().FirstOrDefault() is not { } whole) return events;
-        var isWorthIt = before.Needs >= FirstVersion || whole.Text.Length > LongText;
+        var isWorthIt = Feature.ConfigPatches.IsIn(before.Needs) || whole.Text.Length > LongText;
         if (!isWorthIt) return events;
 
         var at = events.IndexOf(whole);

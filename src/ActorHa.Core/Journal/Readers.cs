@@ -11,6 +11,20 @@ public static class Readers
     /// <summary>The version of these rules.</summary>
     public static Version Today { get; } = Version.Parse(typeof(Readers).Assembly.GetName().Version!.ToString(3));
 
+    /// <summary>Whether every member has this feature, and can read what it records.</summary>
+    public static bool AllHave(this ClusterState s, Feature feature) => WhyNot(s, feature) is null;
+
+    /// <summary>Whether that member's latest agent has this feature. False if it has never started.</summary>
+    public static bool Has(this ClusterState s, MemberName member, Feature feature) =>
+        s.Agents.TryGetValue(member, out var run) && feature.IsIn(run.Version);
+
+    /// <summary>Whether that member's latest agent lacks this feature. False if it has never started.</summary>
+    public static bool Lacks(this ClusterState s, MemberName member, Feature feature) =>
+        s.Agents.ContainsKey(member) && !s.Has(member, feature);
+
+    /// <summary>A message naming the members that do not have this feature yet; null if all do.</summary>
+    internal static string? WhyNot(ClusterState s, Feature feature) => WhyNot(s, [new SchemaAddition(feature.Name, feature.Release)]);
+
     /// <summary>Whether every member can read these events. A rule with an older fallback uses that until they can.</summary>
     public static bool AllRead(this ClusterState s, params ReadOnlySpan<Event> events)
     {

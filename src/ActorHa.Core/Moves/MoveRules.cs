@@ -22,8 +22,7 @@ internal static class MoveRules
     }
 
     /// <summary>Why no VM can be moved live in this cluster; null if one can.</summary>
-    public static string? WhyNeverLive(ClusterState s) =>
-        Readers.WhyNot(s, [new SchemaAddition("live migration", new Version(0, 3, 0))]);
+    public static string? WhyNeverLive(ClusterState s) => Readers.WhyNot(s, Feature.LiveMigration);
 
     /// <summary>For the sentence of a command: "; web will be restarted: it is a container". Empty if all could move live.</summary>
     public static string RestartNote(ClusterState s, IEnumerable<VmName> vms) => string.Concat(

@@ -48,7 +48,7 @@ public static class ModeCommands
         || (!s.Config.Vms[vm].HasOtherStarters && s.Vm(vm).Wanted);
 
     /// <summary>Whether <c>actorha protect</c> can record that the hosts are to install their hooks.</summary>
-    public static bool WouldInstallHooks(ClusterState s) => s.AllRead(new ProtectionBegan("") { InstallsHooks = true });
+    public static bool WouldInstallHooks(ClusterState s) => s.AllHave(Feature.HookInstallation);
 
     /// <summary>The answer in observe mode; null for a command that is decided as in a protected cluster.</summary>
     internal static Decision? WhileObserving(View v, Command command) => command switch

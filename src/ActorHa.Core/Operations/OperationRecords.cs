@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 internal static class OperationRecords
 {
     /// <summary>Members of earlier versions cannot read operations.</summary>
-    public static bool CanRecord(ClusterState s) => s.AllRead(new VmOperationEnded(default, default));
+    public static bool CanRecord(ClusterState s) => s.AllHave(Feature.Operations);
 
     /// <summary>The event that opens an operation on this host.</summary>
     public static VmOperationBegan Began(ClusterState s, View v, VmName vm, HypervisorTask task) =>

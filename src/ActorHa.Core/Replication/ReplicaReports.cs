@@ -67,7 +67,7 @@ internal static class ReplicaReports
         var (use, problem) = self == r.Source ? (ReplicaUse.None, Problem(s, r, facts)) : Judge(s, v, s.Config.Vms[vm], r, facts);
         var report = new ReplicaReport(s.Host(self).Joined, use, problem, r.CurrentOn(self, facts.Snapshot));
         var exact = report with { Former = r.FormerOn(self, facts.Snapshot) };
-        if (exact.Former is not null && s.AllRead(new VmReplicaReported(vm, self, exact, []))) report = exact;
+        if (exact.Former is not null && s.AllHave(Feature.FormerSnapshots)) report = exact;
         var (known, hasSameCopies) = (r.ReportOf(s, self), Names(facts.Kept) == Names(r.On(self).Kept));
         // Once the source is lost, the snapshot decides between hosts, and says what an operator would give up.
         var isKnown = end?.At is null

@@ -99,7 +99,7 @@ internal static class ReplicationRules
         if (r.Takeover is not null || ReplicaReports.FactsSince(v, vm, r.Changed) is not { Home: { } home } facts) return null;
         if (r.On(home).Outdated is null || s.Host(home).IsLiving) return null;
         // An older member would take this step for a takeover of a replica.
-        if (!NeedsItsData(Purpose.GetData, s, v, vm, v.Self) || !s.AllRead(new VmWritesStopped(vm, null))) return null;
+        if (!NeedsItsData(Purpose.GetData, s, v, vm, v.Self) || !s.AllHave(Feature.SourceTakesItsVmBack)) return null;
         var enabled = facts.Jobs.Where(job => job.IsEnabled).Select(job => job.Id);
         return new(TakeOver) { Peer = home, RollsBackFrom = DateTimeOffset.MaxValue, Jobs = [.. enabled] };
     }

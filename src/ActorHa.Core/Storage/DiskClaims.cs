@@ -117,7 +117,7 @@ public static class DiskClaims
             return Decision.Refused($"nothing is recorded of the disks of {vm}: use actorha vm start {vm}");
         if (s.PhaseOf(vm) is VmPhase.Active or VmPhase.Stopping || (s.IsOwned(vm) && !s.Owns(host, vm)))
             return Decision.Refused($"{vm} is on {s.Vm(vm).Owner!.Host}: first run actorha vm stop {vm}");
-        var isAccepted = !storage.Identities.IsEmpty && storage.CanBeAccepted(s);
+        var isAccepted = !storage.Identities.IsEmpty && s.AllHave(Feature.AcceptedDisks);
         List<Event> events =
         [
             new VmStorageRecorded(vm, storage with { Host = host, IsAccepted = isAccepted }),

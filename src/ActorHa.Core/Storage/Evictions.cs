@@ -59,7 +59,7 @@ public static class Evictions
 
     /// <summary>The clients as all members can read them.</summary>
     internal static ImmutableArray<StorageClient> Recordable(ClusterState s, ImmutableArray<StorageClient> clients) =>
-        clients.IsEmpty || s.AllRead(new VmClientsRecorded(default, clients))
+        clients.IsEmpty || s.AllHave(Feature.StorageLeases)
             ? clients
             : [.. clients.Select(client => client with { Lease = TimeSpan.Zero })];
 

@@ -49,7 +49,7 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
 
     /// <summary>Beside a member of 0.4.0 no device can be declared shared, so a doubt would end its failover without a remedy.</summary>
     internal static ImmutableArray<DiskDoubt> Recordable(ClusterState s, ImmutableArray<DiskDoubt> doubts) =>
-        doubts.IsEmpty || s.AllRead(new VmCopiesReported(default, default, null)) ? doubts : [];
+        doubts.IsEmpty || s.AllHave(Feature.CopyReports) ? doubts : [];
 
     /// <summary>Whether two records say the same of the disks.</summary>
     internal static bool AreAlike(VmStorage? a, VmStorage? b) => a is null || b is null
@@ -59,16 +59,13 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
             && a.Doubts.SequenceEqual(b.Doubts)
             && a.IsAccepted == b.IsAccepted;
 
-    /// <summary>Whether every member reads <see cref="IsAccepted"/>.</summary>
-    internal bool CanBeAccepted(ClusterState s) => s.AllRead(new VmStorageRecorded(default, this with { IsAccepted = true }));
-
     /// <summary>
     /// The recorded disks under whose names <see cref="Host"/> itself now finds others. None count beside a member of 0.5.0, where no
     /// operator could accept them.
     /// </summary>
     internal IEnumerable<DiskIdentity> Replaced(ClusterState s, VmName vm, DiskFacts facts)
     {
-        return IsAccepted ? [] : Identities.Where(disk => IsReplaced(disk) && CanBeAccepted(s));
+        return IsAccepted ? [] : Identities.Where(disk => IsReplaced(disk) && s.AllHave(Feature.AcceptedDisks));
 
         bool IsReplaced(DiskIdentity disk) => DiskIds.Compare(disk, facts) switch
         {

@@ -39,8 +39,6 @@ public static class HypervisorQuorum
     /// <summary>A failover that needs the vote lowered has lowered it within this time after the proof.</summary>
     public static readonly TimeSpan LoweredWithin = TimeSpan.FromSeconds(60);
 
-    private static readonly Version FirstThatLowers = new(0, 6, 0);
-
     /// <summary>Why no policy may power this host on; null when the hypervisor's quorum is no obstacle.</summary>
     public static Refusal? WhyNoAutomaticPowerOn(ClusterState s, View v, MemberName host)
     {
@@ -91,7 +89,7 @@ public static class HypervisorQuorum
     /// <summary>A driver lowers the vote only when every other host is proven off.</summary>
     private static bool MayLower(ClusterState s, MemberName survivor) =>
         s.Config.Hosts.Keys.All(other => other == survivor || !s.Host(other).IsLiving)
-        && s.Agents.TryGetValue(survivor, out var run) && run.Version >= FirstThatLowers
+        && s.Has(survivor, Feature.LoweredVotes)
         && s.Config.Vms.Values.Any(vm => DriverCapabilities.Of(vm.Driver).HasOwnQuorum);
 
     private static DeviceVote? KnownVote(ClusterState s, View v, MemberName survivor) =>

@@ -16,7 +16,7 @@ public static class Searches
     }
 
     /// <summary>Members of earlier versions cannot.</summary>
-    public static bool CanSearch(ClusterState s) => s.AllRead(new VmSearchEnded(default));
+    public static bool CanSearch(ClusterState s) => s.AllHave(Feature.Searches);
 
     /// <summary>
     /// The search that an owner begins for a VM that has vanished; none where no other host could be running it unnoticed.
@@ -94,7 +94,7 @@ public static class Searches
     {
         if (s.Vm(vm).Search is not { } search) return false;
         if (search.Awaits(source) || search.Awaits(target) || CopyHosts(s, vm).Any()) return true;
-        return !s.AllRead(new VmSearchBegan(vm, AfterMaintenance: false) { Hosts = [source] });
+        return !s.AllHave(Feature.SearchOfSomeHosts);
     }
 
     /// <summary>Another host on which a copy waits to be adopted; null = none.</summary>

@@ -61,7 +61,7 @@ internal sealed class IsolationAftermath(WorldModel world, Fault fault, Liveness
     private bool IsToComeBack(SimMember host)
     {
         // While a member has never started, the request has the form of 0.4.0, which counts as an operator's (docs/network.md).
-        if (!State.AllRead(new FenceReasonChanged(default, host.Name, Operator: null))) return false;
+        if (!State.AllHave(Feature.FenceReasons)) return false;
         var policies = State.Config.Policies;
         return policies.PowerOnAfterFence == PowerOnPolicy.On && State.Host(host.Name).Fences < policies.MaxFences;
     }

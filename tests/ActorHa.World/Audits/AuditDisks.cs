@@ -42,7 +42,7 @@ public sealed partial class Audit
     internal static bool IsTheOwners(ClusterState s, MemberName host, SimProcess process) =>
         s.Owns(host, process.Vm) && (process.Epoch == s.Vm(process.Vm).Epoch || process.Pid == s.Vm(process.Vm).Adopted);
 
-    private static bool CanSearch(ClusterState s) => s.AllRead(new VmSearchEnded(default));
+    private static bool CanSearch(ClusterState s) => s.AllHave(Feature.Searches);
 
     private bool IsWriter(SimGuest guest) => guest.IsExecuting && !_unreported.Contains(guest);
 

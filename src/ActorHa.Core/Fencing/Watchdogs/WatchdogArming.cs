@@ -18,7 +18,7 @@ internal static class WatchdogArming
         var failure = v.Watchdog.Condition == WatchdogCondition.Failed ? v.Watchdog.Detail : null;
         if (failure is not null) no.Alarm(AlarmKind.Watchdog, v.Self.Value, $"{v.Self} cannot be fenced by its watchdog: {failure}");
         var isWanted = !v.Stopping && HasOrExpectsVms(s, v);
-        if (isWanted && MaySuspend(s) && (WhyUseless(s, v) ?? failure) is { } why) return Suspend(s, v, why);
+        if (isWanted && s.AllHave(Feature.WatchdogSuspension) && (WhyUseless(s, v) ?? failure) is { } why) return Suspend(s, v, why);
         if (me.Watchdog is { } promise) return Review(s, v, config, promise, no);
         if (!isWanted || failure is not null) return null;
         return v.Watchdog.Condition == WatchdogCondition.Live
@@ -30,11 +30,8 @@ internal static class WatchdogArming
     public static bool Needed(ClusterState s, View v)
     {
         if (s.Host(v.Self).IsInWatchdogDrill && s.Maintenance is null) return true;
-        return HasOrExpectsVms(s, v) && !(MaySuspend(s) && WhyUseless(s, v) is not null);
+        return HasOrExpectsVms(s, v) && !(s.AllHave(Feature.WatchdogSuspension) && WhyUseless(s, v) is not null);
     }
-
-    /// <summary>Older members reject a start on a host whose watchdog is not armed, so beside them it is armed as they expect.</summary>
-    private static bool MaySuspend(ClusterState s) => s.AllRead(new WatchdogSuspended(default, Incarnation.None, ""));
 
     /// <summary>Why no failover could follow a reset of this host; null = one could.</summary>
     private static string? WhyUseless(ClusterState s, View v)
