@@ -38,7 +38,7 @@ public sealed class AuditTests
     {
         var world = Booted();
         world.Run(10);
-        world.Audit.CompareStates();
+        world.Audit.Replay.CompareStates();
         world.Audit.Throw();
         Assert.Empty(world.Audit.Breaches);
         Assert.True(world.Audit.Checks > 20);
@@ -50,7 +50,7 @@ public sealed class AuditTests
         var world = Booted();
         world.Journal.Restore(world.Journal.Count - 1);
         world.Journal.Plant(world["witness"], "another entry under the same number", new MaintenanceBegan("operator", null));
-        world.Audit.CompareStates();
+        world.Audit.Replay.CompareStates();
         Finds("replay", $"has another state after entry {world.Journal.Count}", world);
     }
 
@@ -68,7 +68,7 @@ public sealed class AuditTests
         world.Run(10);
         Assert.Equal(new JournalHead(1, read, world[A.Value].Mind!.Head.Hash), world[A.Value].Mind!.Head);
         Assert.Equal(2, world.Journal.Entries[read - 1].Lineage);
-        world.Audit.CompareStates();
+        world.Audit.Replay.CompareStates();
         world.Audit.Throw();
     }
 
@@ -174,12 +174,12 @@ public sealed class AuditTests
         world["witness"].Command(new AcceptJournal(world.Journal.State.Config.Name, "operator"));
         world.Run(5);
         Assert.False(world.Journal.IsPutBack);
-        world.Audit.SetSent(executor, A, order);
+        world.Audit.PowerOffSent(executor, A, order);
         world.Run(170);
-        world.Audit.SetSent(executor, A, order);
+        world.Audit.PowerOffSent(executor, A, order);
         Assert.Empty(world.Audit.Breaches);
         world.Run(20);
-        world.Audit.SetSent(executor, A, order);
+        world.Audit.PowerOffSent(executor, A, order);
         Finds("I3", $"rainbowdash sends a power-off command for applejack, which entry {order} does not permit", world);
     }
 
@@ -210,9 +210,9 @@ public sealed class AuditTests
         var world = Booted();
         world.Run(2);
         var order = new FenceOrder(-1, Epoch.None, new Incarnation(1), 0, SwitchOn: true, StandDown: false, Listen: false);
-        world.Audit.OnSent(world[B.Value], A, order);
+        world.Audit.PowerOnSent(world[B.Value], A, order);
         Finds("I3", "s after a majority accepted its write", world);
-        world.Audit.Ordered(world[B.Value], Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(A, order) });
+        world.Audit.Power.Ordered(world[B.Value], Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(A, order) });
         Assert.Contains(world.Audit.Breaches, b => b.Contains("the cluster has not powered it off", StringComparison.Ordinal));
         Assert.Contains(world.Audit.Breaches, b => b.Contains("has read what a majority recorded", StringComparison.Ordinal));
     }
@@ -222,7 +222,8 @@ public sealed class AuditTests
     {
         var world = Booted();
         Plant(world, A, "because", new PowerOnOrdered(A, A, SimMember.RunOf(1), "operator"));
-        world.Audit.OnSent(world[B.Value], A, new FenceOrder(world.Journal.State.Index, Epoch.None, new Incarnation(1), 0, SwitchOn: true, StandDown: false, Listen: false));
+        world.Audit.PowerOnSent(world[B.Value], A, new FenceOrder(
+            world.Journal.State.Index, Epoch.None, new Incarnation(1), 0, SwitchOn: true, StandDown: false, Listen: false));
         Finds("I3", "rainbowdash powers applejack on without an entry, ", world);
     }
 
@@ -250,7 +251,7 @@ public sealed class AuditTests
         world.Run(1);
         var newest = world.Journal.State.Index;
         var on = new FenceOrder(newest, Epoch.None, new Incarnation(1), 0, SwitchOn: true, StandDown: false, Listen: false);
-        world.Audit.OnSent(world[B.Value], A, on);
+        world.Audit.PowerOnSent(world[B.Value], A, on);
         Finds("I3", "rainbowdash powers applejack on while a power-off command can still take effect", world);
     }
 
@@ -260,7 +261,7 @@ public sealed class AuditTests
         var world = Booted();
         world.Journal.Room.Fill(world["witness"], 0.9);
         world.Run(5);
-        world.Audit.Sent(world[B.Value], world.Journal.State.Index + 1);
+        world.Audit.AppendSent(world[B.Value], world.Journal.State.Index + 1);
         Plant(world, B, "somebody works", new MaintenanceBegan("operator", null));
         Finds("I6", "rainbowdash writes an entry that could wait (somebody works)", world);
     }
@@ -320,6 +321,7 @@ public sealed class AuditTests
     public void I6_a_vm_that_is_given_up_for_failures_that_never_were()
     {
         var world = Booted();
+        world[A.Value].Machine.End(Vm);
         Plant(world, A, "because", new VmReleased(Vm, world.Journal.State.Vm(Vm).Epoch, GaveUp: true));
         Finds("I6", "vm0 is released by applejack because it failed 0 times, and it failed 0 times", world);
     }

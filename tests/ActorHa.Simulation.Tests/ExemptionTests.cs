@@ -22,6 +22,33 @@ public sealed class ExemptionTests
 
     private Epoch Epoch => State.Vm(Vm).Epoch;
 
+    [Fact]
+    public void Each_exemption_links_to_the_section_that_states_its_limit_and_the_manual_has_no_others()
+    {
+        const string page = "docs/safety.md";
+        var (section, stated) = ("", new List<string>());
+        foreach (var line in File.ReadLines(Path.Combine(MutantFileTests.Root(), page)))
+        {
+            if (line.StartsWith('#')) section = line.TrimStart('#', ' ').ToLowerInvariant().Replace(' ', '-');
+            if (line.Split('`') is ["| ", var name, ..]) stated.Add($"{name} {page}#{section}");
+        }
+        Assert.Equal(stated, Exemption.All.Select(exemption => $"{exemption.Name} {exemption.Link}"));
+    }
+
+    [Fact]
+    public void A_run_prints_how_often_each_exemption_was_used()
+    {
+        var plan = new Plan(1, Variant.Plain, Safety: 10, Core: 0, Fate.Healed, []);
+        var run = Run.Play(plan, world => world.Time.After(TimeSpan.FromSeconds(15), () => world.Hosts[1].Machine.Spawn(Vm, null)));
+        Assert.Equal([KeyValuePair.Create(Exemption.StartedPastTheHook, 1)], run.World.Audit.Exemptions);
+        var totals = new Totals();
+        totals.Add(run);
+        using var printed = new StringWriter();
+        totals.Print(printed);
+        Assert.Matches("StartedPastTheHook +1 +1 +docs/safety.md#what-people-do", printed.ToString());
+        Assert.Matches("LostEntries +0 +0 ", printed.ToString());
+    }
+
     [Theory]
     [InlineData(0.9, false)]
     [InlineData(0, true)]
@@ -80,6 +107,7 @@ public sealed class ExemptionTests
         Owner.Machine.End(Vm);
         Owner.Machine.Spawn(Vm, Epoch, definition: process.Definition);
         Assert.Equal(isReported, Finds("both write to disk1"));
+        Assert.Equal(!isReported, _world.Audit.Exemptions.ContainsKey(Exemption.UnreportedAfterRestore));
     }
 
     [Fact]
@@ -206,7 +234,7 @@ public sealed class ExemptionTests
     /// <summary>A restore from a backup that has all entries.</summary>
     private void Restore()
     {
-        _world.Audit.Forget();
+        _world.Audit.EntriesLost();
         Plant(new JournalRestored("ann"));
     }
 

@@ -69,7 +69,7 @@ public sealed class HandMigrationTests
         _world.Run(30);
         Assert.DoesNotContain(B.Processes, p => p.Vm == Vm);
         Assert.NotEqual(source, On(A));
-        _world.Audit.CompareStates();
+        _world.Audit.Replay.CompareStates();
         _world.Audit.Throw();
     }
 

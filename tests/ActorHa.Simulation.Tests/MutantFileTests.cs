@@ -67,7 +67,7 @@ public sealed class MutantFileTests
         Assert.NotEqual(Digests(Source), Digests(Source.Replace("=> a + 1", "=> a + 2", StringComparison.Ordinal)));
     }
 
-    private static string Root()
+    internal static string Root()
     {
         var d = new DirectoryInfo(AppContext.BaseDirectory);
         while (!File.Exists(Path.Combine(d.FullName, "ActorHa.sln"))) d = d.Parent ?? throw new InvalidOperationException("the sources are not above the tests");

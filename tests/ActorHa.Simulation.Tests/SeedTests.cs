@@ -47,7 +47,7 @@ public sealed class SeedTests
     {
         var run = Run.Play(Plan.OfNoise(seed));
         Assert.Null(run.Breach);
-        Assert.Equal(0, run.World.Audit.HitsWithoutReset);
+        Assert.Equal(0, run.World.Audit.Counts.HitsWithoutReset);
     });
 
     [Fact]

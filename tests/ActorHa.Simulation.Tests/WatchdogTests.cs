@@ -26,7 +26,7 @@ public sealed class WatchdogTests
         var result = Play(DirectedWatchdog.LongestLife, w => Clocks(w, host, chip, survivor));
         Assert.Null(result.Breach);
         Assert.Equal(1, result.World.Members[0].Watchdog.Resets);
-        Assert.Equal(1, result.World.Audit.Rules["watchdog-expired"]);
+        Assert.Equal(1, result.World.Audit.Counts.Rules["watchdog-expired"]);
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class WatchdogTests
     {
         var result = Play(DirectedWatchdog.DarkTogether);
         Assert.Null(result.Breach);
-        Assert.Equal(1, result.World.Audit.Rules["watchdog-expired"]);
+        Assert.Equal(1, result.World.Audit.Counts.Rules["watchdog-expired"]);
         var moved = result.World.Starts.First(s => s.Vm.Value == "vm0" && s.Host.Value == "rainbowdash").At;
         Assert.True(moved.Seconds - 13 > WatchdogTiming.Wait(new Timers().QuorumTimeout, Watchdogs.Timeout).TotalSeconds);
     }
@@ -58,8 +58,8 @@ public sealed class WatchdogTests
     {
         var result = Play(DirectedWatchdog.DeviceLies);
         Assert.Null(result.Breach);
-        Assert.Equal(1, result.World.Audit.Rules["half-proof"]);
-        Assert.Equal(1, result.World.Audit.Rules["watchdog-expired"]);
+        Assert.Equal(1, result.World.Audit.Counts.Rules["half-proof"]);
+        Assert.Equal(1, result.World.Audit.Counts.Rules["watchdog-expired"]);
         Assert.Equal(1, result.World.Members[0].Watchdog.Resets);
     }
 

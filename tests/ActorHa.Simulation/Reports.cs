@@ -69,6 +69,7 @@ internal static class Reports
         if (about is not null) Console.WriteLine(about);
         foreach (var line in result.Plan.Tell()) Console.WriteLine(line);
         if (options.Has("story")) foreach (var line in result.World.Story) Console.WriteLine(line);
+        foreach (var (each, uses) in result.World.Audit.Exemptions) Console.WriteLine($"exempt {uses} time(s): {each.Name} ({each.Link})");
         Console.WriteLine(result.Breach ?? FormattableString.Invariant($"no finding; {result.World.Audit.Checks} checks, {result.World.Time.Events} steps, recovery {result.Liveness.Took:0.0} s, state {StateOf(result)}"));
         return result.Breach is null ? 0 : 1;
     }
@@ -96,7 +97,7 @@ internal static class Reports
         RunResult Play(Plan plan)
         {
             var result = Run.Play(plan);
-            if (noise && result.World.Audit.HitsWithoutReset > 0) Console.Error.WriteLine($"seed {plan.Seed} has a false fence");
+            if (noise && result.World.Audit.Counts.HitsWithoutReset > 0) Console.Error.WriteLine($"seed {plan.Seed} has a false fence");
             return result;
         }
     }
@@ -167,6 +168,7 @@ internal static class Reports
             ["finding"] = finding.Breach,
             ["plan"] = Lines(small.Plan.Tell()),
             ["checks"] = small.World.Audit.Checks,
+            ["exemptions"] = JsonSerializer.SerializeToNode(small.World.Audit.Exemptions.ToDictionary(e => e.Key.Name, e => e.Value)),
             ["steps"] = small.World.Time.Events,
             ["recoverySeconds"] = small.Liveness.Took,
             ["state"] = StateOf(small),

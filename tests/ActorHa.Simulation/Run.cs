@@ -32,7 +32,7 @@ public static class Run
             HealthFaults.DemandAnswers(world);
             world.Audit.Throw();
             new AftermathRun(world, plan, liveness).Play();
-            world.Audit.CompareStates();
+            world.Audit.Replay.CompareStates();
             world.Audit.Throw();
         }
         catch (BreachException)

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorHa.World;
 
 namespace ActorHa.Simulation;
 
@@ -11,6 +12,7 @@ public sealed class Totals
 {
     private readonly SortedDictionary<string, int> _faults = [], _rules = [], _events = [], _fences = [], _lengths = [], _sizes = [];
     private readonly SortedDictionary<string, List<double>> _recovered = [];
+    private readonly Dictionary<Exemption, (int Uses, int Runs)> _exemptions = Exemption.All.ToDictionary(each => each, _ => (0, 0));
     private readonly List<double> _liveness = [];
     private readonly TimeSpan _began = Environment.CpuUsage.TotalTime;
 
@@ -72,11 +74,13 @@ public sealed class Totals
         Starts += world.Starts.Count;
         Hits += world.Hits.Count;
         Resets += world.Members.Sum(m => m.Watchdog.Resets);
-        HitsWithoutReset += world.Audit.HitsWithoutReset;
+        HitsWithoutReset += world.Audit.Counts.HitsWithoutReset;
         Count(_sizes, $"{world.SiteSize}");
         foreach (var f in r.Plan.Faults) Count(_faults, f.Kind);
-        foreach (var (rule, n) in world.Audit.Rules) Count(_rules, rule, n);
-        foreach (var (kind, n) in world.Audit.Events) Count(_events, kind, n);
+        foreach (var (rule, n) in world.Audit.Counts.Rules) Count(_rules, rule, n);
+        foreach (var (kind, n) in world.Audit.Counts.Events) Count(_events, kind, n);
+        foreach (var (exemption, uses) in world.Audit.Exemptions)
+            _exemptions[exemption] = (_exemptions[exemption].Uses + uses, _exemptions[exemption].Runs + 1);
         Count(_fences, $"{world.Hits.Count} in a run");
         if (r.Liveness.Took is { } took) { _liveness.Add(took); Count(_lengths, took < 1 ? "a) at once" : took < 10 ? "b) < 10 s" : took < 60 ? "c) < 60 s" : took < 200 ? "d) < 200 s" : "e) longer"); }
         foreach (var (kind, seconds) in world.Outages.Recovered)
@@ -105,6 +109,8 @@ public sealed class Totals
         Histogram(to, "recovery after the faults have ended", _lengths);
         to.WriteLine("recovery of VMs by the class of the fault before, seconds (count, median, 90 %, 99 %, longest)");
         foreach (var (kind, list) in _recovered) to.WriteLine(Line($"  {kind,-34} {list.Count,8} {At(list, 0.5),8:0.00} {At(list, 0.9),8:0.00} {At(list, 0.99),8:0.00} {list.Max(),8:0.00}"));
+        to.WriteLine("exemptions from the checks (uses, runs, limit)");
+        foreach (var (each, (uses, runs)) in _exemptions) to.WriteLine(Line($"  {each.Name,-34} {uses,8} {runs,8}  {each.Link}"));
         Histogram(to, "rules and commands reached", _rules);
         Histogram(to, "events reached", _events);
         var missing = Core.JournalCodec.EventTypes.Keys.Where(k => !_events.ContainsKey(k)).ToList();
@@ -131,6 +137,7 @@ public sealed class Totals
         fences = _fences,
         recoveryOfCore = _lengths,
         recovery = _recovered.ToDictionary(r => r.Key, r => new { count = r.Value.Count, median = At(r.Value, 0.5), p90 = At(r.Value, 0.9), p99 = At(r.Value, 0.99), longest = r.Value.Max() }),
+        exemptions = _exemptions.ToDictionary(e => e.Key.Name, e => new { uses = e.Value.Uses, runs = e.Value.Runs, limit = e.Key.Link }),
         rules = _rules,
         events = _events,
     })!.AsObject();

@@ -236,6 +236,10 @@ public sealed class WorldModel
     /// <summary>Hosts on which a VM runs, whoever started it.</summary>
     public ImmutableArray<string> RunsOn(string vm) => [.. Members.Where(m => m.Machine.Powered && m.Machine.Processes.Exists(p => p.Vm.Value == vm)).Select(m => m.Name.Value)];
 
+    /// <summary>The processes that a host's report names.</summary>
+    internal IEnumerable<SimProcess> ProcessesIn(HostReported report) =>
+        Member(report.Host).Machine.Processes.Where(process => report.Running.Any(vm => vm.Pid == process.Pid));
+
     /// <summary>The hypervisor of a VM; empty if the cluster does not have it.</summary>
     public string DriverOf(VmName vm) => Journal.State.Config.Vms.GetValueOrDefault(vm)?.Driver ?? "";
 
@@ -293,14 +297,12 @@ public sealed class WorldModel
         var before = _said.GetValueOrDefault(by) ?? [];
         _said[by] = now;
         foreach (var because in now.Where(b => !before.Contains(b))) Say(by.Value, $"! {because}");
-        Audit.Refused(by, refusals);
+        Audit.Reasons.Refused(by, refusals);
     }
 
     internal void Committed(SimMember sender, ClusterState before, JournalEntry entry)
     {
         Audit.Committed(sender, before, entry);
-        Audit.CheckHealth(before, entry);
-        Audit.CheckRepeats(entry);
         Say(entry.Who.Value, entry.Because);
         foreach (var m in Members)
         {

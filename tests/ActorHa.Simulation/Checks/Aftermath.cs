@@ -49,7 +49,7 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         [.. world.Hosts.Where(host => host is { IsConfigured: true, IsInstalled: true, Machine.Powered: true })];
 
     /// <summary>An order from the safety phase has come late: it may undo what was promised.</summary>
-    private bool IsDisturbed => world.Audit.Orders + world.Audit.Late != _orders;
+    private bool IsDisturbed => world.Audit.Counts.Disturbances != _orders;
 
     /// <summary>Each site that is healed entirely gets one.</summary>
     public static Aftermath Draw(Plan plan, Random own)
@@ -65,7 +65,7 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
     {
         if (plan.Aftermath == Aftermath.None) return;
         world.Run(Settle);
-        if (!liveness.IsWell) return;
+        if (world.Audit.Exempt(Exemption.NotAtRest, !liveness.IsWell)) return;
         if (plan.Aftermath == Aftermath.Isolation) new IsolationAftermath(world, plan.LastFault!, liveness).Play();
         else if (plan.Aftermath == Aftermath.LastHost) new LastHostAftermath(world, plan, liveness).Play();
         else if (plan.Aftermath != Aftermath.UnprovableFence) KeepsTheForecast();
@@ -98,9 +98,8 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         if (Within(FailoverWithin, () => Broken() is null)) return;
         Fail($"the forecast promised {Broken()!.Vm} on {Broken()!.Target} after the loss of {victim.Name}");
 
-        // Which of several replicas is the newest changes with each run of a job (docs/replication.md).
         bool HasStarted(VmForecast vm) => world.Starts.Where(start => start.At >= began && start.Vm == vm.Vm)
-            .Any(start => start.Host == vm.Target || vm.Loss is not null);
+            .Any(start => start.Host == vm.Target || world.Audit.Exempt(Exemption.AnotherReplica, vm.Loss is not null));
     }
 
     private void GoesOnBesideAnUnprovableFence()
@@ -151,9 +150,9 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
 
     private bool Within(double seconds, Func<bool> isDone)
     {
-        _orders = world.Audit.Orders + world.Audit.Late;
+        _orders = world.Audit.Counts.Disturbances;
         for (var waited = 0; waited < seconds && !isDone() && !IsDisturbed; waited++) world.Run(1);
-        return isDone() || IsDisturbed;
+        return isDone() || world.Audit.Exempt(Exemption.DisturbedAgain, IsDisturbed);
     }
 
     private void Fail(string what)

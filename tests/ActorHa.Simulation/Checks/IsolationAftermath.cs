@@ -61,7 +61,7 @@ internal sealed class IsolationAftermath(WorldModel world, Fault fault, Liveness
     private bool IsToComeBack(SimMember host)
     {
         // While a member has never started, the request has the form of 0.4.0, which counts as an operator's (docs/network.md).
-        if (!State.AllHave(Feature.FenceReasons)) return false;
+        if (world.Audit.Exempt(Exemption.MemberOfUnknownVersion, !State.AllHave(Feature.FenceReasons))) return false;
         var policies = State.Config.Policies;
         return policies.PowerOnAfterFence == PowerOnPolicy.On && State.Host(host.Name).Fences < policies.MaxFences;
     }
@@ -71,7 +71,8 @@ internal sealed class IsolationAftermath(WorldModel world, Fault fault, Liveness
     /// One that may run outside the cluster gets no room kept for it.
     /// </summary>
     private bool IsOrdinary(SimMember host, VmName vm) =>
-        State.Owns(host.Name, vm) && State.MayMove(vm) && State.Vm(vm) is { GaveUpOn.IsEmpty: true, Left.IsEmpty: true, Outside: null };
+        State.Owns(host.Name, vm) && State.MayMove(vm) && !world.Audit.Exempt(
+            Exemption.StaysOnIsolatedHost, State.Vm(vm) is not { GaveUpOn.IsEmpty: true, Left.IsEmpty: true, Outside: null });
 
     private bool HasTakenItsRoom(VmName other, VmName vm)
     {

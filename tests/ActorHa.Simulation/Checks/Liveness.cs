@@ -58,23 +58,20 @@ public sealed class Liveness(WorldModel world, Plan plan)
                 seconds++;
             }
             Took = (world.Time.Now - began).TotalSeconds;
-            // It must also stay so, unless an order or a decision that came late, a host that comes back late, the last act of the one that is
-            // lost, a watchdog that had not been fed while there was no majority, or what a migration by hand left behind disturbs it: then it becomes well once more.
-            var (orders, back, resets, acts, left) = (world.Audit.Orders + world.Audit.Late, Back, Resets, Acts, world.Audit.Left);
-            // The proof of a lost host may turn a wait for memory into one that needs an operator.
-            var provenOff = ProvenOff;
-            // A person may come back to a guest that they have shut down only after the faults have ended.
-            var tasks = world.TasksBegun;
+            // It must also stay so. After a disturbance it must recover once more, within the same bound.
+            var before = Disturbances();
             world.Run(3);
             seconds += 3;
             if (Missing(stays: true) is not { } lost) return;
-            if (world.Audit.Orders + world.Audit.Late == orders && Back == back && Resets == resets && Acts == acts
-                && world.Audit.Left == left && ProvenOff == provenOff && world.TasksBegun == tasks)
-            {
-                world.Audit.Breach("I6", $"it did not stay healthy: {lost}");
-                return;
-            }
+            if (world.Audit.Exempt(Exemption.DisturbedAgain, Disturbances() != before)) continue;
+            world.Audit.Breach("I6", $"it did not stay healthy: {lost}");
+            return;
         }
+
+        // The proof of a lost host may turn a wait for memory into one that needs an operator. A person may come back to a guest that
+        // they have shut down only after the faults have ended.
+        (int, int, string, int, int, int, int) Disturbances() =>
+            (world.Audit.Counts.Disturbances, world.Audit.Counts.Departures, Back, Resets, Acts, ProvenOff, world.TasksBegun);
     }
 
     private void Heal()
@@ -301,7 +298,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (h.Isolation is not null && Lost.Length == 0) return $"{m.Name} is still isolated";
             if (m.Hypervisor.IsBusy) return $"the hypervisor of {m.Name} has a task";
             if (m.Machine.Processes.Find(p => !p.Guest.IsExecuting) is { } idle) return $"{idle.Vm} is {idle.Guest.State} on {m.Name}";
-            if (m.Machine.Processes.Find(p => IsCopy(m, p) || world.Audit.IsDeclaredOver(m.Machine)) is { } stray)
+            if (m.Machine.Processes.Find(p => IsCopy(m, p) || world.Audit.Responsibility.IsWronglyConfirmed(m.Machine)) is { } stray)
                 return $"{stray.Vm} runs on {m.Name} without permission";
             foreach (var vm in s.Vms.Keys)
                 if (!s.Config.Vms.ContainsKey(vm) && s.Owns(m.Name, vm)) return $"{vm} was removed, and {m.Name} has not released it";
@@ -312,9 +309,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (stays && !v.Wanted) continue;
             if (s.OperationOf(vm) is { } operation && !stays) return $"{vm} is in {operation}";
             if (v.Active && v.MoveTo is null && running.Any(m => s.Owns(m.Name, vm) && m.Machine.Processes.Exists(p => IsIts(p, vm, v)))) continue;
-            // Its only complete copy is on a lost host.
-            if (Lost.Length > 0 && !HasUsableCopy(_core, vm)) continue;
-            if (v.Pin is { } pin && IsLost(pin.Host)) continue;
+            if (world.Audit.Exempt(Exemption.DataOnLostHost, Lost.Length > 0 && !HasUsableCopy(_core, vm))) continue;
+            if (world.Audit.Exempt(Exemption.DataOnLostHost, v.Pin is { } pin && IsLost(pin.Host))) continue;
             var allowed = HostCapacity.Allowed(s, vm).Where(h => running.Any(m => m.Name == h)).ToList();
             if (v.Replication is not null && allowed.Count == 0 && config.MayRunOn(_core.Name)) return $"{vm} waits for its data";
             // Not marked for failover: it waits for its home, or for the host that took it when a restored journal was told where it runs.
@@ -327,11 +323,12 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (!room && !s.IsOwned(vm) && v.Waiting?.StartsWith("waits for ", StringComparison.Ordinal) == true) continue;
             return $"{vm} does not run (owner {v.Owner?.Host.ToString() ?? "none"}, {v.Waiting ?? "no reason recorded"})";
         }
-        // A host that has never joined has not said whether a job's run would harm it.
         var toAbsentHosts = world.Storage.Zfs.Guests.SelectMany(guest => guest.Jobs)
             .Where(job => s.Config.Hosts.ContainsKey(job.Target.Name) && s.Host(job.Target.Name).Joined == Incarnation.None);
-        var held = s.Vms.Values.SelectMany(vm => vm.Replication?.HeldJobs ?? []).Except(toAbsentHosts.Select(job => job.Id)).ToList();
-        if (Lost.Length == 0 && !stays && held.Count > 0) return $"a job stays disabled: {string.Join(", ", held)}";
+        var held = s.Vms.Values.SelectMany(vm => vm.Replication?.HeldJobs ?? []).ToList();
+        var awaitAJoin = !held.Except(toAbsentHosts.Select(job => job.Id)).Any();
+        if (Lost.Length == 0 && !stays && held.Count > 0 && !world.Audit.Exempt(Exemption.JobToAbsentHost, awaitAJoin))
+            return $"a job stays disabled: {string.Join(", ", held)}";
         return NotEmptied(s, hosts) ?? (stays ? null : RuleLiveness.Broken(s, world.Audit, Told));
     }
 

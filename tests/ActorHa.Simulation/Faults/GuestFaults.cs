@@ -29,7 +29,7 @@ internal static class GuestFaults
         if (s.OneIn(2)) s.Command(new WantVm(s.Vm, false, Script.Operator));
         s.After(6 + s.UpTo(4), () =>
         {
-            if (!s.World.Audit.HaveAllHostsWatched || !s.World.Inventory.Destroy(s.Vm)) return;
+            if (!s.World.Audit.Knowledge.HaveAllHostsWatched || !s.World.Inventory.Destroy(s.Vm)) return;
             if (!s.OneIn(4)) s.After(s.UpTo(s.Pick(0.5, 10)), () => s.World.Inventory.Reuse(s.Vm, s.Pick(s.Host, s.OtherHost())));
             if (s.OneIn(2)) s.After(10 + s.UpTo(20), () => Restore(s));
         });

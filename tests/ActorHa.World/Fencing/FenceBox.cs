@@ -58,14 +58,14 @@ internal sealed class FenceBox(WorldModel world, SimMember member, SimMember tar
 
     private void PowerOff(SendPowerOff off)
     {
-        world.Audit.SetSent(member, target.Name, off.Switch);
+        world.Audit.PowerOffSent(member, target.Name, off.Switch);
         world.Step(member, StepKind.Set, target.Name.Value, () => world.FenceLevels[off.Level]
             .Set(member, target.Machine, _stamps.ElementAtOrDefault(off.Level), outcome => Answer(StepKind.Set, outcome)));
     }
 
     private void PowerOn(SimFenceLevel level)
     {
-        world.Audit.OnSent(member, target.Name, _order);
+        world.Audit.PowerOnSent(member, target.Name, _order);
         foreach (var other in world.FenceLevels.Where(other => other != level)) other.On(member, target.Machine, _ => { });
         level.On(member, target.Machine, outcome => Answer(StepKind.Set, outcome));
     }

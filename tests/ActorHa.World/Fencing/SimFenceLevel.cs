@@ -259,8 +259,9 @@ public sealed class SimFenceLevel(WorldModel world)
     private void Hit(SimMachine machine, SimMember by)
     {
         var wasRunning = machine.Powered;
-        if (wasRunning && Swapped && world.Journal.State.Host(Slot(machine).Name).Drill is not null) world.Audit.HitByDrill(machine, by);
-        else if (wasRunning) world.Audit.Hit(machine, by, Name);
+        if (wasRunning && Swapped && world.Journal.State.Host(Slot(machine).Name).Drill is not null)
+            world.Audit.Power.HitByDrill(machine, by);
+        else if (wasRunning) world.Audit.PoweredOff(machine, by, Name);
         if (Kind.IsOutlet()) machine.Supply.SetOutlet(isOn: false);
         else machine.PowerOff(fence: true);
         if (wasRunning && OnAgain is { } after) world.Time.After(after, () => SwitchOn(machine));

@@ -207,7 +207,7 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
 
     private void Fire()
     {
-        world.Audit.Reset(member, world.Time.Now - Unable);
+        world.Audit.WatchdogReset(member, world.Time.Now - Unable);
         world.Say("watchdog", $"{member.Name} is reset");
         Resets++;
         member.Machine.PowerOff(fence: false);

@@ -163,7 +163,7 @@ public sealed class SimJournal(WorldModel world)
     {
         var fault = Faults.Remove(member.Name, out var f) ? f : UnknownRate > 0 && world.Chance(UnknownRate) ? world.Pick(AppendFault.Unknown, AppendFault.Lost, AppendFault.Late) : AppendFault.None;
         if (_losesWrites[member.Number]) fault = AppendFault.Lost;
-        world.Audit.Sent(member, a.Next.Index);
+        world.Audit.AppendSent(member, a.Next.Index);
         var sent = new Pending(member, member.Life, a.Expected, a.Next, a.Bytes.ToArray());
         Call(member, life =>
         {
@@ -241,7 +241,7 @@ public sealed class SimJournal(WorldModel world)
         former.Checkpoints.AddAll(Checkpoints);
         _late.Clear();
         Restore(keep: (int)first.Head.Index - 1);
-        world.Audit.Forget();
+        world.Audit.EntriesLost();
         Commit(new Pending(host, host.Life, Head!, first.Head, first.Bytes.ToArray()));
         Checkpoints.Add(first.Head, first.State);
         return former;
@@ -305,7 +305,7 @@ public sealed class SimJournal(WorldModel world)
         {
             _aside.Clear();
             State = stored;
-            world.Audit.Forget();
+            world.Audit.EntriesLost();
         }
         if (_aside.Count > 0)
         {

@@ -214,10 +214,7 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
         return process;
     }
 
-    /// <summary>A person has said that this machine is without power, and the journal knows no life of it: what runs is no act of ours.</summary>
-    public void Disown() => Disown(_ => true);
-
-    /// <summary>What is so is no act of ours from now on.</summary>
+    /// <summary>ActorHa is not responsible for these processes from now on.</summary>
     public void Disown(Func<SimProcess, bool> so)
     {
         for (var i = 0; i < Processes.Count; i++)
@@ -265,4 +262,7 @@ public sealed record SimProcess(VmName Vm, Epoch? Epoch, int Pid, bool ByHand, s
 
     /// <summary>People started it before the cluster had its VM.</summary>
     public bool ByRight => Epoch is null && !ByHand && !IsGranted;
+
+    /// <summary>Whether it begins to write to a managed VM's disks at that moment. A migrated or resumed guest did so before.</summary>
+    internal bool IsNewWriterAt(Instant now) => !Guest.CameByMigration && Guest.StartedAt == now && !ByRight;
 }

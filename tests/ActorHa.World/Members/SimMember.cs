@@ -169,9 +169,7 @@ public sealed partial class SimMember : ILetterBox
         if (_unwell) Unwell = _world.Time.Now;
         if (MindStuck) StuckAt = _world.Time.Now;
         Watchdog.Note();
-        _world.Audit.FenceNeed.Note(this);
-        _world.Audit.NoteGuests(this, !_unwell);
-        _world.Audit.NoteHealth(this);
+        _world.Audit.Note(this, !_unwell);
     }
 
     /// <summary>Hooks of tests: called before an effect of the mind is carried out; false = the agent dies there.</summary>
@@ -259,13 +257,13 @@ public sealed partial class SimMember : ILetterBox
     /// <summary>An operator's command at this member.</summary>
     public void Command(Command command)
     {
-        _world.Audit.Ordered(this, command);
+        _world.Audit.CommandGiven(this, command);
         var given = _world.Time.Now;
         Ask(command, answer =>
         {
             Answers.Add(answer);
             if (!answer.Accepted) _world.Say(Name.Value, $"refused: {answer.Because}");
-            _world.Audit.Answered(this, command, given, answer);
+            _world.Audit.Commands.Answered(this, command, given, answer);
             if (answer.Because.StartsWith("a witness may not", StringComparison.Ordinal))
                 _world.Hosts.FirstOrDefault(host => host is { Machine.Runs: true, Mind.View.Quorate: true })?.Command(command);
         });
@@ -288,8 +286,8 @@ public sealed partial class SimMember : ILetterBox
         var life = Life;
         var rests = message is DecisionTick && _world.Cadence.Mind is null;
         if (rests && Mind.NextTurn > Machine.Now && Waited <= View.TooLate) { _turn!.Set(Mind.NextTurn.Value - Machine.Now); return; }
-        if (message is AppendSettled { Fate: AppendFate.Committed }) _world.Audit.Acknowledged(this);
-        if (message is QuorumProbeSettled { Accepted: true, Sent: var sent }) _world.Audit.Accepted(this, sent);
+        if (message is AppendSettled { Fate: AppendFate.Committed }) _world.Audit.Appends.Acknowledged(this);
+        if (message is QuorumProbeSettled { Accepted: true, Sent: var sent }) _world.Audit.Appends.Accepted(this, sent);
         IReadOnlyList<QuorumEffect> effects;
         try
         {
@@ -340,7 +338,7 @@ public sealed partial class SimMember : ILetterBox
                 break;
             case OrdersChanged o:
                 if (o.Orders.KillAll) { Supervisors.KillAll(o.Orders.Spared); break; }
-                _world.Audit.Ordered(this, o.Orders);
+                _world.Audit.Power.Ordered(this, o.Orders);
                 Supervisors.Obey(o.Orders);
                 Fencers.Obey(o.Orders);
                 break;

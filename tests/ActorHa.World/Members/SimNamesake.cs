@@ -26,7 +26,7 @@ public sealed class SimNamesake
     /// <summary>It is one device after all, which has no ID.</summary>
     public bool IsShared { get; init; }
 
-    internal AuditCopies Audit { get; }
+    internal DiskCopyAudit Audit { get; }
 
     /// <summary>What a host's drivers find out about it.</summary>
     internal DiskFacts Describe(SimMember host, DiskFacts facts) => _hasId

@@ -349,7 +349,7 @@ public sealed class Player
                 found = string.Join(",", _world.Members.Select(m => m.Hypervisor.ProcessOf(new(vm))?.Guest.State).OfType<GuestState>());
                 met = found.Equals(state, StringComparison.OrdinalIgnoreCase);
                 break;
-            case ["failures", var n]: found = $"{_world.Audit.Events.GetValueOrDefault(nameof(VmFailed))}"; met = found == n; break;
+            case ["failures", var n]: found = $"{_world.Audit.Counts.Events.GetValueOrDefault(nameof(VmFailed))}"; met = found == n; break;
             case ["fences", var n]: found = _world.Hits.Count.ToString(CultureInfo.InvariantCulture); met = found == n; break;
             case ["starts", var vm, var n]: found = _world.Starts.Count(s => s.Vm.Value == vm).ToString(CultureInfo.InvariantCulture); met = found == n; break;
             case ["power", _, var on]: found = w.MemberAt(2).Machine.Powered ? "on" : "off"; met = found == on; break;

@@ -50,7 +50,7 @@ internal static class ReplicationStories
             "kept" => mail.PoolOf(w.MemberAt(2)).Kept.Count == (int)w.Number(3),
             "has-write" => Has(mail.PoolOf(w.MemberAt(2)).Disks, w.Seconds(3)),
             "write-exists" => world.Hosts.SelectMany(host => mail.PoolOf(host).Copies).Any(copy => Has(copy, w.Seconds(2))),
-            "loss-stated" => world.Audit.Events.GetValueOrDefault(nameof(VmSourceChanged)) > 0 == w.Is(2, "yes", "no"),
+            "loss-stated" => world.Audit.Counts.Events.GetValueOrDefault(nameof(VmSourceChanged)) > 0 == w.Is(2, "yes", "no"),
             "source" => world.Journal.State.Vm(mail.Vm).Replication?.Source == w.MemberAt(2).Name,
             _ => null,
         };

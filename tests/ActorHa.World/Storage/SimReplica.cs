@@ -37,7 +37,7 @@ public sealed class SimReplica
     /// <summary>Hosts whose configuration file does not name ActorHa's handler.</summary>
     public HashSet<SimMember> WithoutHandler { get; } = [];
 
-    internal AuditCopies Audit { get; }
+    internal DiskCopyAudit Audit { get; }
 
     private bool IsLinked => !IsCut && _sides.All(side => side.KernelRuns) && _world.Network.Linked(_sides[0].Host, _sides[1].Host);
 

@@ -59,7 +59,7 @@ public sealed class SimReplication
     /// <summary>How many writes the guest has completed, on whichever host.</summary>
     public int Writes { get; private set; }
 
-    internal AuditReplication Audit { get; }
+    internal ReplicationAudit Audit { get; }
 
     internal SimZfs Zfs => _world.Storage.Zfs;
 
@@ -148,8 +148,7 @@ public sealed class SimReplication
     {
         var old = PoolOf(host).Disks[disk];
         PoolOf(host).Disks[disk] = volume;
-        if (isByPeople) Audit.GiveUp(disk, old);
-        else if (old is not null) Audit.Overwritten(host, disk, old);
+        if (old is not null) Audit.Overwritten(host, disk, old, isByPeople);
     }
 
     internal bool Reaches(SimMember from, SimMember to) => to.Machine is { Runs: true, Booted: true } && _world.Network.Linked(from, to);
@@ -201,7 +200,7 @@ public sealed class SimReplication
     {
         var fits = PoolOf(target).Disks[disk] is not null || Zfs.Free(target) > SimZfs.VolumeSize;
         if (fits) Set(target, disk, volume, isByPeople);
-        else if (!isByPeople) Audit.Filled(target);
+        else Audit.Filled(target, isByPeople);
         return fits;
     }
 

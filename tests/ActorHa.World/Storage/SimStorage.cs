@@ -38,6 +38,10 @@ public sealed class SimStorage(WorldModel world)
     /// <summary>A disk's first name: <c>one~2</c> is another name of <c>one</c>.</summary>
     public static string RealName(string disk) => disk.Split('~')[0];
 
+    /// <summary>Whether they have a disk in common, under whatever name.</summary>
+    public static bool Overlap(DiskSet? one, DiskSet? other) =>
+        one is not null && other is not null && one.Names.Select(RealName).Intersect(other.Names.Select(RealName)).Any();
+
     /// <summary>What a disk is, under each of its names.</summary>
     public static string IdOf(string disk) => $"wwid-{RealName(disk)}";
 
@@ -73,7 +77,7 @@ public sealed class SimStorage(WorldModel world)
         process.Guest.Disks = new(DisksOf(process).Names.Skip(1).Append(by));
         process.Guest.BlockJob = "";
         world.Say("people", $"{vm} on {host.Name} writes to {by} instead of {old}");
-        world.Audit.Replaced(host, process, old, by);
+        world.Audit.Data.Replaced(host, process, old, by);
         host.Supervisors.DisksChanged(vm);
         return old;
     }

@@ -102,7 +102,7 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
         var machine = world.Member(new(client.Place)).Machine;
         var lives = machine.Powered && Storage.ClientOf(machine).Id == client.Id
             && (!client.IsOfAnyBoot || world.Time.Now - machine.PoweredAt > MountsAfter);
-        if (lives && !world.Audit.IsDeclaredOver(machine))
+        if (lives && !world.Audit.Exempt(Exemption.WronglyConfirmedOff, world.Audit.Responsibility.IsWronglyConfirmed(machine)))
             world.Audit.Breach("I1", $"{member.Name} evicts {machine.Name}, which has power");
         if (Storage.Unlock(client)) world.Say(member.Name.Value, $"evicts the storage client of {machine.Name}");
     }

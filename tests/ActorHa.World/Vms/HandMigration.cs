@@ -57,7 +57,7 @@ public static class HandMigration
             world.Say("hand", $"{vm} has been migrated from {source.Name} to {destination.Name}");
             from.Guest.HasMoved = true;
             to.Guest.AwaitsHandMigration = false;
-            world.Audit.Migrated(source, from, destination, to);
+            world.Audit.SingleWriter.Migrated(source, from, destination, to);
             if (end == MigrationEnd.Succeeds) Leave(world, source, from);
             else world.Time.After(Lingers, () => source.Machine.OnRunning(() => Leave(world, source, from)));
         })));
@@ -66,19 +66,19 @@ public static class HandMigration
     /// <summary>An agent that has adopted it, after a search or a restore, notices.</summary>
     private static void Vanish(WorldModel world, SimMember host, SimProcess process)
     {
-        if (!Audit.IsTheOwners(world.Journal.State, host.Name, process))
+        if (!Responsibility.IsTheOwners(world.Journal.State, host.Name, process))
         {
             host.Machine.End(process.Vm);
             return;
         }
-        world.Audit.Left++;
+        world.Audit.Counts.Departures++;
         WorldModel.EndVm(host, process, byGuest: false);
     }
 
     private static void Leave(WorldModel world, SimMember source, SimProcess process)
     {
         if (!source.Machine.Has(process)) return;
-        world.Audit.Left++;
+        world.Audit.Counts.Departures++;
         WorldModel.EndVm(source, process, byGuest: false);
     }
 }

@@ -166,7 +166,7 @@ public sealed class HypervisorTasks
     {
         if (_host.Machine.Has(process) && !_host.Machine.Unkillable.Contains(_vm))
         {
-            Hypervisor.Saved[_vm] = _world.Audit.Saved(process);
+            Hypervisor.Saved[_vm] = _world.Audit.Data.Saved(process);
             Hypervisor.End(process, _task);
         }
         Finish(Moment);

@@ -92,7 +92,7 @@ internal sealed class SimHealthJob(WorldModel world, SimMember member) : ILetter
     private void Resume(VmName vm)
     {
         if (Machine.Processes.Find(p => p.Vm == vm) is not { Guest.Sickness: Sickness.IoError } process) return;
-        world.Audit.ResumedAfterIoError(member, process);
+        world.Audit.Health.ResumedAfterIoError(member, process);
         world.Guests.Set(member, process, Sickness.None);
         Report(process);
         if (world.Guests.WritesFail(member, vm)) world.Guests.Set(member, process, Sickness.IoError);

@@ -49,7 +49,8 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
         var s = world.Journal.State;
         foreach (var process in Machine.Processes.Where(p => p.Guest.State == GuestState.Paused).ToList())
             if ((process.Guest.IsLeftToPeople || process.Guest.IsOfLostEntries)
-                && Audit.IsTheOwners(s, host.Name, process) && s.OperationOf(process.Vm) is null && !_tasks.ContainsKey(process.Vm))
+                && Responsibility.IsTheOwners(s, host.Name, process)
+                && s.OperationOf(process.Vm) is null && !_tasks.ContainsKey(process.Vm))
                 Machine.Resume(process);
     }
 
@@ -116,9 +117,9 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     {
         if (!Machine.Has(process)) return;
         if (world.IsOnProxmox(process.Vm) && by.Id.Length > 0) _endedBy[process.Vm] = by;
-        world.Audit.Left++;
+        world.Audit.Counts.Departures++;
         // An agent that is down, or is about to be restarted, cannot tell this from a crash.
-        if (host.Mind is null || host.MindStuck) world.Audit.Failed(process.Vm);
+        if (host.Mind is null || host.MindStuck) world.Audit.Recovery.Failed(process.Vm);
         Machine.End(process.Vm);
         host.Supervisors.Ended(process, by);
     }
@@ -168,7 +169,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
             _starting.Remove(vm);
             _mounting.Remove(vm);
             if (!isReady() || Machine.StorageStalls) Mount(vm, isReady, create);
-            else if (Machine.Lacks(vm)) world.Audit.Failed(vm);
+            else if (Machine.Lacks(vm)) world.Audit.Recovery.Failed(vm);
             else if (ProcessOf(vm) is null && !world.Inventory.Destroyed.Contains(vm)) create();
         });
     }

@@ -230,7 +230,7 @@ internal sealed class SimMigration(WorldModel world, SimMember source, SimMember
     {
         from.Guest.HasMoved = true;
         from.Guest.State = GuestState.Left;
-        world.Audit.Left++;
+        world.Audit.Counts.Departures++;
         if (source.Machine.Has(from) && !source.Machine.Unkillable.Contains(Vm)) WorldModel.EndVm(source, from, byGuest: false);
         End(answer);
     }

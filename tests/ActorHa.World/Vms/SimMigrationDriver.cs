@@ -77,7 +77,7 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
         if (host.Hypervisor.IsRestarting) return Failed("its hypervisor does not answer");
         if (Process is { Guest.BlockJob: { Length: > 0 } job }) return Failed(job);
         if (Obstacle(order) is not { } obstacle) return MigrationAnswer.Done;
-        world.Audit.CannotMigrate(vm);
+        world.Audit.Stops.CannotMigrate(vm);
         return new(MigrationOutcome.Impossible, obstacle);
     }
 

@@ -34,7 +34,7 @@ public sealed class SimOutside(WorldModel world)
             if (!source.Machine.Has(process) || !IsReady(process) || source.Machine.Unkillable.Contains(vm) || Has(vm)) return;
             world.Say("people", $"{vm} has been migrated from {source.Name} to a server outside the cluster");
             _guests[vm] = new(vm, process.Guest, source, source.Machine.Boot) { LeftAt = world.Time.Now };
-            world.Audit.LeftTheCluster(_guests[vm], process);
+            world.Audit.Knowledge.LeftTheCluster(_guests[vm], process);
             process.Guest.HasMoved = true;
             WorldModel.EndVm(source, process, byGuest: false);
         });
@@ -64,7 +64,7 @@ public sealed class SimOutside(WorldModel world)
     private void Arrive(OutsideGuest outside, SimMember target, SimProcess process)
     {
         if (!target.Machine.Has(process)) return;
-        world.Audit.Left++;
+        world.Audit.Counts.Departures++;
         if (_guests.GetValueOrDefault(outside.Vm) != outside)
         {
             WorldModel.EndVm(target, process, byGuest: false);

@@ -52,7 +52,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     public void KillAll(ImmutableSortedSet<VmName> spared)
     {
         if (!_killAll) world.Say(member.Name.Value, "it is recorded as fenced, and kills all its VMs");
-        if (!_killAll) world.Audit.Acts(member, "kills all its VMs");
+        if (!_killAll) world.Audit.Commands.Acts(member, "kills all its VMs");
         (_killAll, _spared) = (true, spared);
         foreach (var box in _boxes.Values) box.Void();
         member.Machine.EndAll(_spared);
@@ -62,7 +62,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     /// <summary>A VM process has ended by itself or was killed: the pidfd says so.</summary>
     public void Ended(SimProcess process, bool byGuest)
     {
-        world.Audit.Failed(process.Vm);
+        world.Audit.Recovery.Failed(process.Vm);
         member.Hypervisor.Ended(process.Vm);
         member.Machine.WaitForDisk.Remove(process.Vm);
         if (!_boxes.TryGetValue(process.Vm, out var box)) return;

@@ -85,8 +85,8 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
                 return;
             }
             var isBlocked = refusal.IsTemporary || refusal.Elsewhere;
-            if (isBlocked) world.Audit.Blocked(vm);
-            else world.Audit.Failed(vm);
+            if (isBlocked) world.Audit.Recovery.Blocked(vm);
+            else world.Audit.Recovery.Failed(vm);
             Answer(life, new VmStarted(start.Epoch, false, 0, refusal.Because) { IsBlocked = isBlocked });
         });
     }
@@ -108,11 +108,11 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
             var runs = _machine.Processes.Exists(p => p.Vm == vm);
             if (!runs && world.Inventory.Destroyed.Contains(vm))
             {
-                if (world.Inventory.MistakenFor(vm, member) is { } other) world.Audit.Touches(member, other, "starts");
+                if (world.Inventory.MistakenFor(vm, member) is { } other) world.Audit.Commands.Touches(member, other, "starts");
                 Answer(life, new VmStarted(epoch, false, 0, "its hypervisor no longer has it") { IsBlocked = true });
                 return;
             }
-            if (runs || _machine.Lacks(vm) || _machine.HangsAtStart.Contains(vm) || _machine.StorageStalls) world.Audit.Failed(vm);
+            if (runs || _machine.Lacks(vm) || _machine.HangsAtStart.Contains(vm) || _machine.StorageStalls) world.Audit.Recovery.Failed(vm);
             if (runs) { Answer(life, new VmStarted(epoch, false, 0, $"{vm} runs already")); return; }
             if (_machine.Lacks(vm))
             {
@@ -129,7 +129,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
             }
             if (Blocked(start) is { } blocked)
             {
-                if (alive) world.Audit.Blocked(vm);
+                if (alive) world.Audit.Recovery.Blocked(vm);
                 Answer(life, new VmStarted(epoch, false, 0, blocked) { IsBlocked = true });
                 return;
             }
@@ -186,7 +186,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
             if (life != member.Life) return;
             world.Audit.Stopped(_machine, vm);
             if (world.Inventory.MistakenFor(vm, member) is { IsRunning: true } other && other.Host == member)
-                world.Audit.Touches(member, other, "stops");
+                world.Audit.Commands.Touches(member, other, "stops");
             var moved = (_machine.Processes.Find(p => p.Vm == vm) ?? _newest)?.Guest.HasMoved == true;
             _machine.End(vm);
             member.Storage.Release(vm);

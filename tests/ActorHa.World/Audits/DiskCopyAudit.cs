@@ -6,7 +6,7 @@ namespace ActorHa.World;
 /// Checks one disk of which each host has its own copy: ActorHa starts no guest on a copy that lacks writes (I8), and does not keep the
 /// only guest from writing to a copy that has all (I9).
 /// </summary>
-internal sealed class AuditCopies(WorldModel world, string disk)
+internal sealed class DiskCopyAudit(WorldModel world, string disk)
 {
     /// <summary>A host has looked at its disks, and recorded what it saw, within this time.</summary>
     private static readonly TimeSpan NoticedWithin = TimeSpan.FromSeconds(12);
@@ -35,7 +35,7 @@ internal sealed class AuditCopies(WorldModel world, string disk)
     public void WroteToAnOldCopy(SimMember host, SimProcess process)
     {
         var isOurs = process.Definition.Length > 0 && !process.Guest.CameByMigration;
-        if (isOurs && _unseen is null && !_accepted.Contains(host.Name))
+        if (isOurs && !_accepted.Contains(host.Name) && !world.Audit.Exempt(Exemption.WritesNotYetSeen, _unseen is not null))
             world.Audit.Breach("I8", $"{process.Vm} on {host.Name} writes to a copy of {disk} that lacks writes");
         _accepted.Clear();
         if (!isOurs) OnlyItsAgentSees(host, process);

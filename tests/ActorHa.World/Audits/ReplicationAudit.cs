@@ -4,10 +4,10 @@ using ActorHa.Core;
 namespace ActorHa.World;
 
 /// <summary>
-/// Checks a replicated VM by its disks' contents: it never starts on older data than the journal says, never beyond its bound without an
+/// I8 for a replicated VM, by its disks' contents: it never starts on older data than the journal says, never beyond its bound without an
 /// operator, and no write is destroyed unless it was kept or given up.
 /// </summary>
-internal sealed class AuditReplication(WorldModel world, SimReplication replication)
+internal sealed class ReplicationAudit(WorldModel world, SimReplication replication) : GuaranteeAudit(world, "I8")
 {
     /// <summary>Within so many seconds a working agent disables a job that a person has enabled too soon.</summary>
     private const int NoticesWithin = 20;
@@ -31,14 +31,17 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
         var changes = entry.Events.OfType<VmSourceChanged>().Where(e => e.Vm == replication.Vm).ToList();
         _stated.AddRange(changes);
         // In observe mode only people fail over. They may have run the VM on the old source again before an entry could say so.
-        _isAccepted |= world.Journal.State.IsObserving && changes.Exists(change => LacksWrites(change.Host));
+        _isAccepted |= State.IsObserving && changes.Exists(change => LacksWrites(change.Host));
         _givenUp.UnionWith(entry.Events.OfType<KeptCopyGivenUp>().Where(e => e.Vm == replication.Vm).Select(e => e.Copy));
     }
 
     /// <summary>A person has chosen the disks for the next start.</summary>
     public void Accepted() => _isAccepted = true;
 
-    public void Filled(SimMember host) => world.Audit.Breach("I8", $"a new replica of {replication.Vm} fills the pool of {host.Name}");
+    public void Filled(SimMember host, bool isByPeople)
+    {
+        if (!Exempt(Exemption.ReplicatedByPeople, isByPeople)) Breach($"a new replica of {replication.Vm} fills the pool of {host.Name}");
+    }
 
     /// <summary>A person may have chosen disks of different times. What only one of them has was lost then.</summary>
     public void Wrote(SimMember host)
@@ -53,36 +56,36 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
         var (vm, disks) = (process.Vm, replication.PoolOf(host).Disks);
         if (disks is not [{ } first, { } second])
         {
-            if (!process.ByHand) world.Audit.Breach("I8", $"{vm} starts on {host.Name}, which lacks its disks");
+            if (!process.ByHand) Breach($"{vm} starts on {host.Name}, which lacks its disks");
             return;
         }
 
         if (process.ByHand && IsOutdated(host)) return;
         var lost = _newest.Except(first.Writes.Intersect(second.Writes));
-        // The manual admits that a stated loss is too small by as much as the sender's clock was ahead.
         var ahead = first.Snapshots[^1].ClockError - host.Machine.WallError;
-        var loss = lost.Max - lost.Min - (ahead > TimeSpan.Zero ? ahead : TimeSpan.Zero);
-        if (!process.ByHand && !lost.IsEmpty && WhyWrong(vm, loss, first.Writes.Max == second.Writes.Max) is { } why)
-            world.Audit.Breach("I8", $"{vm} starts on {host.Name} without its writes from {lost.Min:T} to {lost.Max:T}, {why}");
+        var loss = lost.Max - lost.Min;
+        if (!process.ByHand && !lost.IsEmpty && WhyWrong(vm, loss, ahead, first.Writes.Max == second.Writes.Max) is { } why)
+            Breach($"{vm} starts on {host.Name} without its writes from {lost.Min:T} to {lost.Max:T}, {why}");
         Wrote(host);
         (_isAccepted, _newest) = (false, _newest.Except(lost));
         _stated.Clear();
     }
 
-    public void Overwritten(SimMember host, int disk, SimVolume old)
+    public void Overwritten(SimMember host, int disk, SimVolume old, bool isByPeople)
     {
-        if (OnlyIn(disk, old).Any(write => !_gone.Contains(write)))
-            world.Audit.Breach("I8", $"unsent writes of {replication.Vm} on {host.Name} are overwritten");
+        if (OnlyIn(disk, old).Any(write => !_gone.Contains(write)) && !Exempt(Exemption.ReplicatedByPeople, isByPeople))
+            Breach($"unsent writes of {replication.Vm} on {host.Name} are overwritten");
+        if (isByPeople) GiveUp(disk, old);
     }
 
     public void Discarded(string name, SimVolume?[] copy)
     {
-        if (!_givenUp.Contains(name)) world.Audit.Breach("I8", $"the copy {name} is discarded, though nobody has given it up");
+        if (!_givenUp.Contains(name)) Breach($"the copy {name} is discarded, though nobody has given it up");
         for (var disk = 0; disk < copy.Length; disk++) GiveUp(disk, copy[disk]);
     }
 
     /// <summary>A person has destroyed this volume. What others have of its unsent writes need not be kept either.</summary>
-    public void GiveUp(int disk, SimVolume? volume)
+    private void GiveUp(int disk, SimVolume? volume)
     {
         if (volume is null) return;
         _newest = _newest.Except(OnlyIn(disk, volume));
@@ -91,11 +94,11 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
 
     public void Tick()
     {
-        var (home, s) = (replication.Home, world.Journal.State);
+        var (home, s) = (replication.Home, State);
         var works = home is { Mind: { View.Quorate: true, ReadOnly: null } mind, MindStuck: false, Machine.StorageStalls: false }
             && mind.State.Index == s.Index && s is { IsObserving: false, Restored: 0 }
             && s.Host(home.Name) is { IsLiving: true, IsClosed: false } && s.Config.Vms.ContainsKey(replication.Vm)
-            && !world.Journal.Faults.ContainsKey(home.Name);
+            && !World.Journal.Faults.ContainsKey(home.Name);
         foreach (var job in replication.Jobs.Where(job => job.ByPeopleFor is not null))
             job.ByPeopleFor = job.ByPeopleFor >= NoticesWithin ? null : (job.ByPeopleFor + 1) * (works ? 1 : 0);
     }
@@ -104,27 +107,28 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
     /// Old cluster files let a person start the VM on an outdated copy. Its writes must be kept, but are not the newest until the journal
     /// has made that host the source.
     /// </summary>
-    private bool IsOutdated(SimMember host) => world.Journal.State.Vm(replication.Vm).Replication?.On(host.Name).Outdated is not null;
+    private bool IsOutdated(SimMember host) => State.Vm(replication.Vm).Replication?.On(host.Name).Outdated is not null;
 
     private bool LacksWrites(MemberName host) =>
-        replication.PoolOf(world.Member(host)).Disks[0] is { } disk && !_newest.IsSubsetOf(disk.Writes);
+        replication.PoolOf(World.Member(host)).Disks[0] is { } disk && !_newest.IsSubsetOf(disk.Writes);
 
     /// <summary>The writes of a volume that has just been destroyed which no other copy has.</summary>
     private List<DateTimeOffset> OnlyIn(int disk, SimVolume volume)
     {
-        var copies = world.Hosts.SelectMany(host => replication.PoolOf(host).Copies).ToList();
+        var copies = World.Hosts.SelectMany(host => replication.PoolOf(host).Copies).ToList();
         return [.. volume.Writes.Where(write => copies.TrueForAll(copy => copy[disk]?.Writes.Contains(write) != true))];
     }
 
-    private string? WhyWrong(VmName vm, TimeSpan loss, bool areOfOneTime)
+    private string? WhyWrong(VmName vm, TimeSpan loss, TimeSpan clockAhead, bool areOfOneTime)
     {
-        var s = world.Journal.State;
-        // A restore can come between a takeover and its entry.
-        if (_stated.Count == 0 && s.Restored == 0) return "and no entry says so";
-        if (_stated is [{ Loss: { } stated }] && (stated < loss || stated == TimeSpan.Zero))
+        var s = State;
+        if (_stated.Count == 0 && !Exempt(Exemption.TakeoverLostInRestore, s.Restored > 0)) return "and no entry says so";
+        if (_stated is [{ Loss: { } stated }] && (Exceeds(stated) || stated == TimeSpan.Zero))
             return $"but the journal says {stated.TotalSeconds:0} s";
         if (_isAccepted) return null;
         if (!areOfOneTime) return "on disks of different times";
-        return loss > s.Config.Vms.GetValueOrDefault(vm)?.MaxDataLoss ? "which is beyond its bound" : null;
+        return Exceeds(s.Config.Vms.GetValueOrDefault(vm)?.MaxDataLoss) ? "which is beyond its bound" : null;
+
+        bool Exceeds(TimeSpan? limit) => loss > limit && !Exempt(Exemption.SendersClockAhead, loss - clockAhead <= limit);
     }
 }

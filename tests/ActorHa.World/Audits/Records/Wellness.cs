@@ -3,15 +3,15 @@ using ActorHa.Core;
 namespace ActorHa.World;
 
 /// <summary>
-/// Whether a host deserved to live (promise 5): it could append and so refute a challenge, or nothing but its agent was away
-/// while its other processes answered. Noted while time passes, because it must have lasted longer than suspicion and challenge.
+/// Whether a host could show that it is alive: by an entry that answers a challenge, or, if only its agent is down, by its etcd member.
+/// That must have lasted longer than suspicion and challenge take.
 /// </summary>
 internal static class Wellness
 {
-    /// <summary>Suspicion, challenge, and the way to the chassis.</summary>
+    /// <summary>Suspicion, challenge, and the command to the fence device.</summary>
     private static readonly TimeSpan Lasting = TimeSpan.FromSeconds(6);
 
-    /// <summary>What excuses switching it off; null = nothing does.</summary>
+    /// <summary>Why it could not; null = it could.</summary>
     public static string? WhyNot(WorldModel world, SimMember host)
     {
         if (world.Time.Now - host.Unwell < Lasting) return "it was unhealthy a moment ago";
@@ -32,16 +32,21 @@ internal static class Wellness
         foreach (var m in world.Members)
             if (m.IsVoter && (m == host || world.Network.Linked(m, host))) linked++;
         if (linked * 2 <= world.Voters) return "it is cut off from the majority";
-        // The policy is about asking: what was asked for goes on until somebody speaks for the new life, and its VMs wait for it.
-        if (host is { Mind: null } or { MindStuck: true } && world.Journal.State.Host(host.Name).Boot != host.Machine.Boot) return "the boot whose fence was requested has ended, and the new one has no agent";
+        // A request stays open until an agent joins for the new boot.
+        if (host is { Mind: null } or { MindStuck: true } && world.Journal.State.Host(host.Name).Boot != host.Machine.Boot)
+            return "the boot whose fence was requested has ended, and the new one has no agent";
         if (host.Mind is null && world.Time.Now < host.StopsUntil) return null;
-        // Not before its grace is over by the fastest clock: a second less, because silence counts from its last beat.
+        // Not before its grace is over by the fastest clock: a second less, because silence counts from its last heartbeat.
         var config = world.Journal.State.Config;
-        var lost = config.Policies.FenceWhenAgentLost && world.Time.Now - host.AwaySince > (config.Timers.AgentGrace / world.Members.Max(m => m.Machine.ClockRate)) - TimeSpan.FromSeconds(1);
+        var grace = (config.Timers.AgentGrace / world.Members.Max(m => m.Machine.ClockRate)) - TimeSpan.FromSeconds(1);
+        var isLost = config.Policies.FenceWhenAgentLost && world.Time.Now - host.AwaySince > grace;
         if (host.Mind is null || host.MindStuck)
-            return lost ? "its agent is lost, and the policy says fence" : IsSpokenFor(world, host) ? null : "its agent is down, and no member that it answers could record that";
-        if (host.Mind.ReadOnly is not null || host.Lag > TimeSpan.Zero || host.BeatLag > TimeSpan.Zero || host.WatchSilent || host.WatchConfused) return "its agent cannot work";
-        return null;
+        {
+            if (isLost) return "its agent is lost, and the policy says fence";
+            return IsSpokenFor(world, host) ? null : "its agent is down, and no member that it answers could record that";
+        }
+        var isStarved = host.Lag > TimeSpan.Zero || host.BeatLag > TimeSpan.Zero;
+        return host.Mind.ReadOnly is not null || isStarved || host.WatchSilent || host.WatchConfused ? "its agent cannot work" : null;
     }
 
     /// <summary>
@@ -53,8 +58,8 @@ internal static class Wellness
         && world.Members.Any(m => m != host && SpeaksFor(world, m, host));
 
     /// <summary>
-    /// A host without an agent cannot refute: a member that reaches it has to, whose mind works, knows the journal as it is
-    /// and can append. (That its watch may say nothing is no excuse.)
+    /// A host without an agent cannot answer a challenge. A working member that reaches it and can append must do so, even if its watch
+    /// of the journal is silent.
     /// </summary>
     private static bool SpeaksFor(WorldModel world, SimMember m, SimMember host) =>
         world.Network.Linked(m, host) && m is { Mind.ReadOnly: null, MindStuck: false } && m.Machine.Runs && m.EtcdUp

@@ -1,0 +1,134 @@
+using ActorHa.Core;
+
+namespace ActorHa.World;
+
+/// <summary>I10: ActorHa keeps the strict placement rules, the start and stop order, standby, and the limits of a failback.</summary>
+public sealed class PlacementAudit(WorldModel world) : GuaranteeAudit(world, "I10")
+{
+    private readonly Dictionary<VmName, Instant> _assignedAt = [];
+    private readonly Dictionary<VmName, MemberName> _movedByOperator = [];
+    private readonly Dictionary<MemberName, Instant> _leavingAt = [];
+
+    /// <summary>The VM could not be started there, but neither anywhere else, or it has been stable elsewhere since.</summary>
+    private readonly HashSet<(VmName Vm, MemberName Host)> _mayGoBackLive = [];
+
+    /// <summary>VMs whose move was given up, or whose host was not shut down after all.</summary>
+    private readonly HashSet<VmName> _leftBehind = [];
+
+    /// <summary>People have placed a VM or changed the rules, or the journal was restored.</summary>
+    private bool _isPlacedByPeople;
+
+    /// <summary>Whether a strict rule that is broken at the end of a run has a cause outside ActorHa.</summary>
+    /// <param name="splitGroup">The VMs that should run together; empty if two that should be apart are not.</param>
+    public bool MayBeBroken(IEnumerable<VmName> splitGroup) =>
+        Exempt(Exemption.PlacedByPeople, _isPlacedByPeople) || Exempt(Exemption.GroupSplitByFailedMove, _leftBehind.Overlaps(splitGroup));
+
+    /// <summary>A move begins, by a migration or by a stop.</summary>
+    internal void CheckNotInStandby(ClusterState s, VmName vm, MemberName target)
+    {
+        var leavesIsolatedHost = s.Vm(vm).Owner is { } owner && s.Host(owner.Host).Isolation is not null;
+        if (s.Host(target).Standby is not null && !leavesIsolatedHost) Breach($"{vm} is moved to {target}, which has gone into standby");
+    }
+
+    internal override void OnEvent(ClusterState s, SimMember by, JournalEntry entry, Event e)
+    {
+        if (e is VmAssigned assigned) _mayGoBackLive.Remove((assigned.Vm, assigned.Host));
+        switch (e)
+        {
+            case ConfigurationApplied when s.ConfigNumber > 0:
+            case JournalRestored or HostReported { Running.IsEmpty: false } or ProtectionBegan:
+            case VmAdopted adopted when s.Vm(adopted.Vm).Operation is not { Migration.IsOurs: true }:
+            case VmOperationBegan { Migration.IsOurs: false }:
+            case VmAssigned when entry.Command == "grant":
+                _isPlacedByPeople = true;
+                _movedByOperator.Clear();
+                break;
+            case VmAssigned taken:
+                _assignedAt[taken.Vm] = Now;
+                if (_movedByOperator.GetValueOrDefault(taken.Vm) != taken.Host) _movedByOperator.Remove(taken.Vm);
+                CheckStrictRules(s, taken.Vm, taken.Host);
+                break;
+            case VmOperationBegan { Migration: { } migration } began:
+                CheckStrictRules(s, began.Vm, migration.Target);
+                CheckNotInStandby(s, began.Vm, migration.Target);
+                break;
+            case VmMoveFailed failed: _leftBehind.Add(failed.Vm); break;
+            case VmMoveDropped dropped when !s.Owns(s.Vm(dropped.Vm).MoveTo ?? default, dropped.Vm): _leftBehind.Add(dropped.Vm); break;
+            case AgentStarted started when s.Host(started.Member).Leaving:
+                _leftBehind.UnionWith(s.Vms.Keys.Where(vm => s.Owns(started.Member, vm)));
+                break;
+            case VmTriedAgain again: _mayGoBackLive.UnionWith(s.Vm(again.Vm).GaveUpOn.Select(host => (again.Vm, host))); break;
+            case VmSteady steady: _mayGoBackLive.UnionWith(s.Vm(steady.Vm).GaveUpOn.Select(host => (steady.Vm, host))); break;
+            case VmMoveOrdered move when entry.Command == "vm move": _movedByOperator[move.Vm] = move.Target; break;
+            case VmMoveOrdered move when entry.Command != "failback": _movedByOperator.Remove(move.Vm); break;
+            case VmMovePlanned plan when plan.Operator == "failback": CheckFailback(s, plan); break;
+            case VmStarting start: CheckStartOrder(s, start.Vm); break;
+            case VmOrderTimedOut late: CheckHasWaited(s, late.Vm); break;
+            case HostLeaving leaving when !s.Host(leaving.Host).Leaving: _leavingAt[leaving.Host] = Now; break;
+            case VmStopping stop when s.Host(entry.Who).Leaving: CheckStopOrder(s, stop.Vm, entry.Who); break;
+        }
+    }
+
+    /// <summary>ActorHa brings no VM to a host that has a VM which it must avoid, or away from where its group stays or goes.</summary>
+    private void CheckStrictRules(ClusterState s, VmName vm, MemberName host)
+    {
+        foreach (var (other, config) in s.Config.Vms)
+        {
+            var areApart = config.ApartFrom.Contains(vm) || s.Config.Vms[vm].ApartFrom.Contains(other);
+            if (areApart && (s.Owns(host, other) || s.OperationOf(other)?.Involves(s, host) == true))
+                Breach($"{vm} is brought to {host}, where {other} is");
+        }
+        var group = VmRelations.Of(s.Config.Vms).With(vm).ToList();
+        if (group.Exists(other => s.Owns(host, other) || s.Vm(other).MoveTo == host || s.OperationOf(other)?.Involves(s, host) == true))
+            return;
+        foreach (var other in group.Where(s.IsOwned))
+            if (s.Vm(other) is { Stop: null, Owner.Host: var there } && !s.Host(there).Leaving)
+                Breach($"{vm} is brought to {host}, but {other} is on {there}");
+    }
+
+    private void CheckStartOrder(ClusterState s, VmName vm)
+    {
+        if (s.Vm(vm).IsOutOfOrder) return;
+        // A failover's entry assigns further VMs after this start, and they may be what keeps the other one down.
+        foreach (var other in Silent(s, vm).Where(other => !StrictRules.KeepDown(State, other)))
+            if (!StrictRules.KeepDown(s, other) && !StrictRules.HasLostItsHosts(s, other))
+                Breach($"{vm} is started before {other} answers");
+    }
+
+    /// <summary>The VMs that it starts after, that should run, and that do not answer.</summary>
+    private static List<VmName> Silent(ClusterState s, VmName vm) =>
+        [.. s.Config.Vms[vm].After.Where(other => s.Config.Vms.ContainsKey(other) && s.Vm(other).Wanted && !s.Answers(other))];
+
+    private void CheckHasWaited(ClusterState s, VmName vm)
+    {
+        var waited = (Now - _assignedAt.GetValueOrDefault(vm)) * FastestClock;
+        if (waited < s.Config.Vms[vm].AfterTimeout && !Exempt(Exemption.WaitAfterRestore, s.Restored > 0))
+            Breach($"{vm} stops waiting after only {waited}");
+        if (Silent(s, vm) is [var first, ..] silent && silent.TrueForAll(other => StrictRules.KeepDown(s, other)))
+            Breach($"{vm} has waited for {first}, which a strict rule keeps down");
+    }
+
+    private void CheckStopOrder(ClusterState s, VmName vm, MemberName host)
+    {
+        var took = (Now - _leavingAt.GetValueOrDefault(host)) * FastestClock;
+        if (s.Vm(vm) is not { Active: true, Wanted: true } || took > StopOrder.Limit) return;
+        // What is migrated away keeps running.
+        if (s.Config.Policies.Shutdown == ShutdownPolicy.Migrate) return;
+        foreach (var (other, config) in s.Config.Vms)
+            if (config.After.Contains(vm) && s.Owns(host, other) && s.Vm(other) is { Active: true, Operation: not { IsMigration: true } })
+                Breach($"{vm} is stopped on {host} before {other}");
+    }
+
+    private void CheckFailback(ClusterState s, VmMovePlanned plan)
+    {
+        var (vm, target) = (plan.Vm, s.Vm(plan.Vm).MoveTo!.Value);
+        var mayRestart = s.Config.Vms[vm].FailbackRestart;
+        if ((plan.Mode != MoveMode.Live && !mayRestart) || !s.Vm(vm).Active) Breach($"{vm} fails back by a restart");
+        if (s.Maintenance is not null) Breach($"{vm} fails back under maintenance");
+        if (s.Host(target).Standby is not null) Breach($"{vm} fails back to a host in standby");
+        if (Audit.FailedHosts.Contains(s, vm, target) && !Exempt(Exemption.FailbackAfterFailedStart, _mayGoBackLive.Contains((vm, target))))
+            Breach($"{vm} fails back to {target}, where it has just failed");
+        if (_movedByOperator.TryGetValue(vm, out var chosen) && s.Owns(chosen, vm))
+            Breach($"{vm} fails back from {chosen}, where an operator has put it");
+    }
+}
