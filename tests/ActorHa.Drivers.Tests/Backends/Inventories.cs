@@ -17,6 +17,6 @@ internal static class Inventories
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         for (; ; await Task.Delay(50, timeout.Token))
-            if ((await ((IFollowsOperations)agent).SearchAsync(timeout.Token)).Guests is { } guests && isExpected(guests)) return guests;
+            if ((await agent.SearchAsync(timeout.Token)).Guests is { } guests && isExpected(guests)) return guests;
     }
 }

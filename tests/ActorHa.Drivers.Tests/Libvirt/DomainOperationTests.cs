@@ -38,7 +38,7 @@ public sealed class DomainOperationTests
         var pid = await bench.StartAsync(agent, 7);
         bench.Daemon.Freeze();
         Bench.Kill(pid);
-        while ((await ((IFollowsOperations)agent).SearchAsync(None)).Vms.Any(vm => vm.Pid == pid)) await Task.Delay(10);
+        while ((await agent.SearchAsync(None)).Vms.Any(vm => vm.Pid == pid)) await Task.Delay(10);
         Assert.Contains(Told(), notice => notice is { Kind: VmNoticeKind.Exited } && notice.Pid == pid);
 
         IEnumerable<VmNotice> Told()

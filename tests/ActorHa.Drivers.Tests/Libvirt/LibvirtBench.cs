@@ -78,7 +78,7 @@ internal sealed class LibvirtBench(bool ownsImages = false) : IAsyncDisposable
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         for (; ; await Task.Delay(20, patience.Token))
         {
-            var search = await ((IFollowsOperations)agent).SearchAsync(CancellationToken.None);
+            var search = await agent.SearchAsync(CancellationToken.None);
             var activity = search.Activities.GetValueOrDefault(Vm, VmActivity.None);
             if (!activity.IsIncomplete && isExpected(activity)) return activity;
         }

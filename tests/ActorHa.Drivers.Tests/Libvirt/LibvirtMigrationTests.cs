@@ -117,7 +117,7 @@ public sealed class LibvirtMigrationTests
 
         await bench.VirshAsync("blockcopy", "vda", Path.Combine(bench.Daemon.Dir, "copy.qcow2"), "--wait");
         Assert.Equal(MigrationOutcome.Failed, await StepAsync(MigrationStep.Check));
-        var vm = ((IVmProcessMonitor)agent).Watched(bench.Vm)!;
+        var vm = agent.Processes.Watched(bench.Vm)!;
         var sent = await bench.Backend.Migration.SendAsync(vm, order, target.Options.Socket, _ => { }, None);
         Assert.Equal(MigrationOutcome.Failed, sent.Outcome);
         await bench.VirshAsync("blockjob", "vda", "--abort");
@@ -133,7 +133,7 @@ public sealed class LibvirtMigrationTests
     {
         var agent = bench.Agent(definition: definition);
         await bench.StartAsync(agent, 7, definition);
-        return ((IVmProcessMonitor)agent).Watched(bench.Vm)!;
+        return agent.Processes.Watched(bench.Vm)!;
     }
 
     /// <summary>Both daemons' processes are in this test's process table, so a search could not tell them apart.</summary>

@@ -32,7 +32,7 @@ internal static class ProxmoxCalls
     /// <summary>The result of one search, which may be incomplete.</summary>
     public static async Task<VmActivity> SearchOnceAsync(HostHypervisor agent, VmName vm)
     {
-        var search = await ((IFollowsOperations)agent).SearchAsync(CancellationToken.None);
+        var search = await agent.SearchAsync(CancellationToken.None);
         return search.Activities.GetValueOrDefault(vm, VmActivity.None);
     }
 

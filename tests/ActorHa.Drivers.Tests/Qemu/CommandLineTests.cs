@@ -77,5 +77,5 @@ public class CommandLineTests
     [InlineData("a b", false)]
     [InlineData("a,b", false)]
     public void A_vms_name_must_serve_as_a_file_name(string name, bool usable) =>
-        Assert.Equal(usable, HostHypervisor.IsValidVmName(new VmName(name)));
+        Assert.Equal(usable, VmStarter.IsValidVmName(new VmName(name)));
 }

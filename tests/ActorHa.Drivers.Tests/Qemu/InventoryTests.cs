@@ -21,7 +21,7 @@ public sealed class InventoryTests
     {
         await using var bench = new Bench();
         var (driver, image, name) = (bench.Driver(), bench.Image(), $"<b>\t{bench.Vm}");
-        Assert.Null((await ((IFollowsOperations)driver).SearchAsync(None)).Guests);
+        Assert.Null((await driver.SearchAsync(None)).Guests);
         driver.Know(new Dictionary<VmName, VmDefinition> { [bench.Vm] = new("qemu", bench.Order().Definition) });
         Assert.True((await driver.StartAsync(bench.Order(), None)).Started);
         Process[] others = [Start("-name", name), Start("-name", name), Start("-drive", "file=disk.raw,format=raw,if=none")];

@@ -65,7 +65,7 @@ public sealed class MigrationTests
         var driver = bench.Driver();
         await StartAsync(bench, driver);
         await MigrateAsync(bench);
-        await Bench.UntilAsync(() => ((IVmProcessMonitor)driver).Watched(bench.Vm)!.WasMigrated);
+        await Bench.UntilAsync(() => driver.Processes.Watched(bench.Vm)!.WasMigrated);
         await CommandAsync(bench, "quit");
         Assert.True((await EndAsync(bench, driver)).WasMigrated);
         Assert.True((await driver.StopAsync(bench.Vm, TimeSpan.Zero, None)).WasMigrated);

@@ -36,7 +36,7 @@ internal sealed class TwoHosts
     /// <summary>What a host's hypervisor hands to its storage drivers.</summary>
     public Func<ScriptedHost, VmStorageParts> Disks { get; set; } = _ => VmStorageParts.None;
 
-    public void IsDomain(string disk, string os = "") => Disks = host => LibvirtBackend.StorageOf(
+    public void IsDomain(string disk, string os = "") => Disks = host => DomainStorage.StorageOf(
         Mail, $"<domain type='kvm'><name>mail</name><os>{os}</os><devices>{disk}</devices></domain>", NameOf(host), host.Volumes);
 
     /// <summary>Both hosts look and record. Returns what failover-would-fail would say about the disks; null = nothing.</summary>

@@ -17,17 +17,7 @@ internal interface IGuestInventory
     /// Receives the managed VMs of this driver with their definitions, after every change. A VM that is no longer listed was removed by an
     /// operator, and may still be running.
     /// </summary>
-    void Know(IReadOnlyDictionary<VmName, string> definitions)
-    {
-    }
-
-    /// <summary>The VMs of this driver whose <see cref="VmDefinition.Identity"/> is known. Comes just before <see cref="Know"/>.</summary>
-    void KnowIdentities(IReadOnlyDictionary<VmName, string> identities)
-    {
-    }
-
-    /// <summary>Receives each VM's <see cref="VmDefinition.Name"/>, where that is known. Called just before <see cref="Know"/>.</summary>
-    void KnowNames(IReadOnlyDictionary<VmName, string> names)
+    void Know(ManagedGuests managed)
     {
     }
 

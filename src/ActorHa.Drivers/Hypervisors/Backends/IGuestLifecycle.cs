@@ -11,6 +11,9 @@ namespace ActorHa.Drivers.Hypervisors;
 /// </remarks>
 internal interface IGuestLifecycle
 {
+    /// <summary>The device in the hypervisor's own quorum; null if its starts need no such quorum.</summary>
+    IHasQuorumDevice? QuorumDevice => null;
+
     /// <summary>Initialises the backend. Called once, before any other method.</summary>
     void Begin(IVmProcessMonitor processes);
 

@@ -12,6 +12,9 @@ internal interface IGuestOperations
     /// <summary>The hypervisor's live migration; null if it has none.</summary>
     IMigrationBackend? Migration => null;
 
+    /// <summary>The hypervisor's replication of local disks; null if it has none.</summary>
+    IReplicatesDisks? Replication => null;
+
     /// <summary>See <see cref="IFollowsOperations.Know"/>.</summary>
     void KnowPlaces(IReadOnlyDictionary<VmName, VmPlace> places)
     {

@@ -20,7 +20,7 @@ internal sealed class DomainVmMap
     /// <summary>These VMs are no longer to be stopped, so their names and UUIDs are free for others.</summary>
     internal void KnowReleased(IEnumerable<VmName> vms) => _released = [.. vms];
 
-    /// <summary>See <see cref="IGuestInventory.KnowNames"/>.</summary>
+    /// <summary>See <see cref="ManagedGuests.Names"/>.</summary>
     internal void KnowNames(IReadOnlyDictionary<VmName, string> names) => _names = names;
 
     /// <summary>The name under which a managed VM is defined and started here: the one that it has, or else had, if that is free.</summary>

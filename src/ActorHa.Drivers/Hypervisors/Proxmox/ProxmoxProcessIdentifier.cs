@@ -73,7 +73,7 @@ internal sealed class ProxmoxProcessIdentifier(ProxmoxVmIdMap numbers)
         var environment = Encoding.UTF8.GetString(bytes).Split('\0');
         if (!long.TryParse(Value(EpochVariable), NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)) return null;
         var vm = new VmName(Value(VmVariable) ?? "");
-        return (HostHypervisor.IsValidVmName(vm) ? vm : null, new Epoch(epoch));
+        return (VmStarter.IsValidVmName(vm) ? vm : null, new Epoch(epoch));
 
         string? Value(string name) =>
             Array.Find(environment, s => s.StartsWith($"{name}=", StringComparison.Ordinal))?[(name.Length + 1)..];

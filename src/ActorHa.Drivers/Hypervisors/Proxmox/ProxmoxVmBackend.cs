@@ -4,12 +4,13 @@ using System.Diagnostics;
 using System.Globalization;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Processes;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>Proxmox VE's virtual machines. Each is a QEMU process with a pid file and a QMP monitor.</summary>
-internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBackend
+internal sealed class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBackend
 {
     private static readonly TimeSpan PressAgain = TimeSpan.FromSeconds(5);
 
@@ -19,21 +20,32 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     /// <summary>The configuration only adds to what the tasks say, so a file system that hangs is not waited for.</summary>
     private static readonly TimeSpan ConfigTimeout = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>datacenter.cfg may allow an unencrypted stream.</summary>
+    private static readonly string[] SecureMigration = ["--migration_type", "secure"];
+
     /// <summary>The hibernation that was seen last. The hook is not called for one.</summary>
     private readonly ConcurrentDictionary<string, HypervisorTask> _hibernations = new();
 
     private readonly ProxmoxProcessIdentifier _claims;
     private PausedGuestMonitor _guests = null!;
+    private ProxmoxLiveMigration _migration = null!;
 
     internal ProxmoxVmBackend(HypervisorOptions options, QDeviceControl device)
-        : base(options, ProxmoxGuestKind.Vm, device) => _claims = new ProxmoxProcessIdentifier(_numbers);
+        : base(options, ProxmoxGuestKind.Vm, device, SecureMigration) => _claims = new ProxmoxProcessIdentifier(Pve.Ids);
+
+    /// <inheritdoc/>
+    public IMigrationBackend Migration => _migration;
 
     /// <inheritdoc/>
     public override void Begin(IVmProcessMonitor processes)
     {
         base.Begin(processes);
-        _guests = new PausedGuestMonitor(_options.RuntimeDirectory, processes);
+        _guests = new PausedGuestMonitor(Pve.Options.RuntimeDirectory, processes);
+        _migration = new ProxmoxLiveMigration(Pve, Migrations, _guests);
     }
+
+    /// <inheritdoc/>
+    public Task<bool> IsInertAsync(WatchedVm vm) => _migration.IsInertAsync(vm);
 
     /// <inheritdoc/>
     public override void OnScanned(VmProcess process)
@@ -48,8 +60,8 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     /// <inheritdoc/>
     public VmName? OwnerOf(int pid)
     {
-        foreach (var (id, vm) in _numbers.Managed)
-            if (PidOf(id) == pid && !_numbers.IsOther(id)) return vm;
+        foreach (var (id, vm) in Pve.Ids.Managed)
+            if (PidOf(id) == pid && !Pve.Ids.IsOther(id)) return vm;
         return null;
     }
 
@@ -70,7 +82,7 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
                 {
                     // A backup's process for a stopped VM has no guest yet, and must not boot one.
                     if (await _guests.StatusAsync(id) == "prelaunch") return false;
-                    await CallAsync("resume", id, "--skiplock").WaitAsync(cancel);
+                    await Pve.Commands.CallAsync("resume", id, "--skiplock").WaitAsync(cancel);
                     end = await ShutDownAsync(id).WaitAsync(cancel);
                 }
                 if (end.Succeeded) return true;
@@ -92,8 +104,8 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     {
         for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < CleanupBeginsWithin; await Task.Delay(PollInterval))
         {
-            var guestShutDown =
-                (await WorkAsync(CancellationToken.None)).Select(w => w.GuestShutDown(process.Id!)).FirstOrDefault(t => t is not null);
+            var work = await Pve.Tasks.ListAsync(CancellationToken.None);
+            var guestShutDown = work.Select(w => w.GuestShutDown(process.Id!)).FirstOrDefault(t => t is not null);
             if (guestShutDown is not null) return guestShutDown.Value ? "guest-shutdown" : null;
         }
         return null;
@@ -105,9 +117,10 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
         if (process.Id is not { } id) return null;
         for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(PollInterval))
         {
-            var work = await WorkAsync(CancellationToken.None);
+            var work = await Pve.Tasks.ListAsync(CancellationToken.None);
             var hibernation = NoteHibernation(id, work);
-            var by = StoppedBy(id, work) ?? HibernatedBy(id, work, await TryReadAsync(id, ConfigTimeout, CancellationToken.None));
+            var by = Operations.StoppedBy(id, work)
+                ?? HibernatedBy(id, work, await Pve.Configs.TryReadAsync(id, ConfigTimeout, CancellationToken.None));
             // A hibernation changes its lock only after QEMU has quit. One whose QEMU has crashed never does.
             if (by is not null || hibernation is null || Stopwatch.GetElapsedTime(began) > CleanupBeginsWithin - ConfigTimeout) return by;
         }
@@ -118,21 +131,21 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     {
         if (vm.Process.Id is not { } id || await _guests.StatusAsync(id) != "io-error") return false;
         // A migration that began with the guest in this state may have copied it.
-        if (await TryReadAsync(id, cancel) is not { Lock: null } file || file.Node != _self) return false;
+        if (await Pve.Configs.TryReadAsync(id, cancel) is not { Lock: null } file || file.Node != Pve.Self) return false;
         var resumed = await _guests.AskAsync(id, "cont") is not null;
         _guests.Look(vm.Process, id);
         return resumed;
     }
 
-    protected override int? PidOf(string id)
+    public override int? PidOf(string id)
     {
-        var file = ProcessTable.ReadFile(Path.Combine(_options.RuntimeDirectory, $"{id}.pid"));
+        var file = ProcessTable.ReadFile(Path.Combine(Pve.Options.RuntimeDirectory, $"{id}.pid"));
         return file is not null && int.TryParse(file, CultureInfo.InvariantCulture, out var pid) ? pid : null;
     }
 
-    protected override bool IsRunning(string id) => PidOf(id) is { } pid && ProxmoxProcessIdentifier.IsVm(pid, id);
+    public override bool IsRunning(string id) => PidOf(id) is { } pid && ProxmoxProcessIdentifier.IsVm(pid, id);
 
-    protected override bool RunsByOurStart(string id) => IsRunning(id) && PidOf(id) is { } pid && ProxmoxProcessIdentifier.IsOurs(pid);
+    public override bool RunsByOurStart(string id) => IsRunning(id) && PidOf(id) is { } pid && ProxmoxProcessIdentifier.IsOurs(pid);
 
     /// <summary>
     /// <c>qm reboot</c> leaves a request for <c>qm cleanup</c>, which then starts the VM, and may not have begun yet. Our own process has
@@ -152,22 +165,22 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
         for (var began = Stopwatch.GetTimestamp();
             Stopwatch.GetElapsedTime(began) < CleanupBeginsWithin;
             await Task.Delay(PollInterval, cancel))
-            if (PidOf(id) is null || (await WorkAsync(cancel)).Exists(w => w.IsCleanup(id))) return;
+            if (PidOf(id) is null || (await Pve.Tasks.ListAsync(cancel)).Exists(w => w.IsCleanup(id))) return;
     }
 
-    protected override bool HasRebootRequest(string id) => File.Exists(RebootRequestOf(id));
+    public override bool HasRebootRequest(string id) => File.Exists(RebootRequestOf(id));
 
     protected override Task<string?> WhyLeftAsync(string id, VmFile? file, CancellationToken cancel) =>
         Task.FromResult(HelpersOf(id) is [_, ..] helpers ? $"its helpers are still there: pid {string.Join(", ", helpers)}" : null);
 
-    protected override async Task<VmActivity> CompleteAsync(
+    public override async Task<VmActivity> CompleteAsync(
         string id, VmActivity activity, List<ProxmoxTaskProcess> work, TimeSpan readTimeout)
     {
         if (NoteHibernation(id, work) is null && IsRunning(id)) _hibernations.TryRemove(id, out _);
         if (activity.EndedBy is not null || (IsRunning(id) && !_hibernations.ContainsKey(id))) return activity;
         try
         {
-            var file = await ReadAsync(id).WaitAsync(readTimeout);
+            var file = await Pve.Configs.ReadAsync(id).WaitAsync(readTimeout);
             return activity with { EndedBy = HibernatedBy(id, work, file) };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
@@ -177,32 +190,34 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
         }
     }
 
-    private HypervisorTask? NoteHibernation(string id, List<ProxmoxTaskProcess> work) =>
-        OperationsOf(id, work.FindAll(w => w.IsAbout(id, null))).Find(task => task.Kind == OperationKind.Hibernate) is { } hibernation
-            ? _hibernations[id] = hibernation
-            : null;
+    private HypervisorTask? NoteHibernation(string id, List<ProxmoxTaskProcess> work)
+    {
+        var operations = ProxmoxOperations.Of(id, work.FindAll(w => w.IsAbout(id, null)));
+        return operations.Find(task => task.Kind == OperationKind.Hibernate) is { } hibernation ? _hibernations[id] = hibernation : null;
+    }
 
     private HypervisorTask? HibernatedBy(string id, List<ProxmoxTaskProcess> work, VmFile? file)
     {
-        if (file is not { HasSavedMemory: true } || file.Node != _self) return null;
+        if (file is not { HasSavedMemory: true } || file.Node != Pve.Self) return null;
         var hasQuit = file.Lock == "suspending" && work.Exists(w => w.CallOn(id) is ["cleanup", _, "1", "0"]);
         // Memory that a start has touched says nothing about the end of the process that this start created.
-        if (!hasQuit && !(file.IsHibernated && (_hibernations.ContainsKey(id) || _memory.IsUntouched(id, file)))) return null;
-        return _hibernations.GetValueOrDefault(id) ?? new HypervisorTask(OperationKind.Hibernate, UnknownUser, "");
+        if (!hasQuit && !(file.IsHibernated && (_hibernations.ContainsKey(id) || Pve.Memory.IsUntouched(id, file)))) return null;
+        return _hibernations.GetValueOrDefault(id) ?? new HypervisorTask(OperationKind.Hibernate, ProxmoxOperations.UnknownUser, "");
     }
 
     /// <summary>
     /// Runs <c>qm shutdown</c> with a timeout above any grace period. Locks are skipped: the cluster has waited for their holder, or was
     /// told not to.
     /// </summary>
-    private Task<ProxmoxProgramResult> ShutDownAsync(string id) => CallAsync("shutdown", id, "--skiplock", "--timeout", "7200");
+    private Task<ProxmoxProgramResult> ShutDownAsync(string id) =>
+        Pve.Commands.CallAsync("shutdown", id, "--skiplock", "--timeout", "7200");
 
     /// <summary>Processes of its control group: the TPM's, and those of shared folders.</summary>
     private string[] HelpersOf(string id)
     {
         try
         {
-            return File.ReadAllLines(Path.Combine(_options.Scopes, $"{id}.scope", "cgroup.procs"));
+            return File.ReadAllLines(Path.Combine(Pve.Options.Scopes, $"{id}.scope", "cgroup.procs"));
         }
         catch (IOException)
         {
@@ -211,5 +226,5 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
         }
     }
 
-    private string RebootRequestOf(string id) => Path.Combine(_options.RuntimeDirectory, $"{id}.reboot");
+    private string RebootRequestOf(string id) => Path.Combine(Pve.Options.RuntimeDirectory, $"{id}.reboot");
 }

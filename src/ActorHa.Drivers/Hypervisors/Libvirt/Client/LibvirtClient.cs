@@ -8,6 +8,8 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// </summary>
 internal sealed class LibvirtClient(string uri, Action<DomainEvent> onEvent)
 {
+    internal const string NoAnswerMessage = "libvirt does not answer (\"systemctl restart libvirtd\" leaves its VMs running)";
+
     private readonly Lock _opening = new();
     private LibvirtConnection? _events;
     private long _firstConnectedAt;

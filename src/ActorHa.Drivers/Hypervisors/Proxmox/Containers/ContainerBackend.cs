@@ -34,22 +34,22 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     private readonly ConcurrentDictionary<string, int?> _atRestAfter = new();
 
     internal ContainerBackend(HypervisorOptions options, QDeviceControl device)
-        : base(options, ProxmoxGuestKind.Container, device)
+        : base(options, ProxmoxGuestKind.Container, device, migrationOptions: [])
     {
-        _groups = new(_options.ControlGroups);
-        _units = new(_system, _options);
-        _runtime = new(_groups, _numbers, Path.Combine(options.Qemu.RuntimeDirectory, ".proxmox"));
-        _exits = new(_options.LxcPath, PidOf);
-        _volumes = new(_system, _files, _options);
+        _groups = new(Pve.Options.ControlGroups);
+        _units = new(_system, Pve.Options);
+        _runtime = new(_groups, Pve.Ids, Path.Combine(options.Qemu.RuntimeDirectory, ".proxmox"));
+        _exits = new(Pve.Options.LxcPath, PidOf);
+        _volumes = new(_system, Pve.Files, Pve.Options);
         _background = new(DriverCapabilities.Of(Driver).WaitsAtOnce, PidOf);
     }
 
     public IGuestRuntime Runtime => _runtime;
 
-    private TimeSpan CleanupWithin => _options.CallTimeout / 4;
+    private TimeSpan CleanupWithin => Pve.Options.CallTimeout / 4;
 
     /// <summary>Multi-mount protection holds up each volume in turn.</summary>
-    protected override TimeSpan StartTimeout => _options.StartTimeout * 5;
+    protected override TimeSpan StartTimeout => Pve.Options.StartTimeout * 5;
 
     /// <summary>A reboot from inside starts a container without asking the hook.</summary>
     protected override bool StartsGuestsUnasked => true;
@@ -61,12 +61,12 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     public override async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancelStart)
     {
         var id = order.Definition;
-        var file = await TryReadAsync(id, cancelStart);
+        var file = await Pve.Configs.TryReadAsync(id, cancelStart);
         var hasImages = file?.AllDrives.Any(drive => !drive.IsFolder) == true;
         var mountsWithin = hasImages ? MountsImagesWithin : MountsFoldersWithin;
         return await _background.RunAsync(order, cancel => base.StartAsync(order, cancel), WhyWaiting, cancelStart);
 
-        bool IsProvenOffPeer(MemberName node) => node != _self && _hosts.IsProvenOff(node);
+        bool IsProvenOffPeer(MemberName node) => node != Pve.Self && Pve.Hosts.IsProvenOff(node);
 
         string? WhyWaiting(TimeSpan age)
         {
@@ -81,15 +81,15 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     {
         try
         {
-            if ((await CallAsync("shutdown", vm.Process.Id!, "--timeout", "7200").WaitAsync(cancel)).Succeeded) return true;
+            if ((await Pve.Commands.CallAsync("shutdown", vm.Process.Id!, "--timeout", "7200").WaitAsync(cancel)).Succeeded) return true;
         }
         catch (Exception e) when (e is IOException or Win32Exception)
         {
-            _log($"pct cannot shut {vm.Process.Vm} down: {e.Message}");
+            Pve.Log($"pct cannot shut {vm.Process.Vm} down: {e.Message}");
         }
 
         var (id, pid) = (vm.Process.Id!, vm.Process.Pid);
-        var configured = (await TryReadAsync(id, cancel))?.Value("lxc.signal.halt");
+        var configured = (await Pve.Configs.TryReadAsync(id, cancel))?.Value("lxc.signal.halt");
         return _runtime.Find(id)?.Init.Pid != pid
             || LinuxNative.Kill(pid, ContainerHaltSignal.Named(configured) ?? ContainerHaltSignal.UsualFor(pid)) == 0;
     }
@@ -121,7 +121,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
 
     public async Task<HypervisorTask?> EndedByAsync(VmProcess process) => await ExitOfAsync(process) == ContainerExit.Reboot
         ? RebootFromInside
-        : StoppedBy(process.Id!, await WorkAsync(CancellationToken.None));
+        : Operations.StoppedBy(process.Id!, await Pve.Tasks.ListAsync(CancellationToken.None));
 
     /// <summary>Runs the probe as <c>pct exec</c> would, without the second that <c>pct</c> takes to load.</summary>
     public Task<ProbeAnswer> RunInGuestAsync(WatchedVm vm, ProbeConfig probe, CancellationToken cancel) => HostStorage.OnThread(() =>
@@ -129,7 +129,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         var words = JsonSerializer.Deserialize<string[]>(probe.Target)!;
         try
         {
-            string[] attach = ["lxc-attach", "-P", _options.LxcPath, "-n", vm.Process.Id!, "--clear-env", "--"];
+            string[] attach = ["lxc-attach", "-P", Pve.Options.LxcPath, "-n", vm.Process.Id!, "--clear-env", "--"];
             var end = _system.Run(probe.Timeout, [.. attach, .. words]);
             if (end.ExitCode == 0) return ProbeAnswer.Ok;
             var hasRun = end.ExitCode is not (126 or 127) && !end.Errors.StartsWith("lxc-attach:", StringComparison.Ordinal);
@@ -143,7 +143,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     }).WaitAsync(cancel);
 
     public override VmStorageParts StorageOf(VmName vm, string definition) =>
-        base.StorageOf(vm, definition) with { FileSystems = _files.Find(definition) is { } file ? [.. _volumes.Shared(file)] : [] };
+        base.StorageOf(vm, definition) with { FileSystems = Pve.Files.Find(definition) is { } file ? [.. _volumes.Shared(file)] : [] };
 
     public override ValueTask DisposeAsync()
     {
@@ -173,28 +173,28 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         return why;
     }
 
-    protected override int? PidOf(string id) => _runtime.Newest(id)?.Init.Pid;
+    public override int? PidOf(string id) => _runtime.Newest(id)?.Init.Pid;
 
-    protected override bool IsRunning(string id) => _runtime.Find(id) is not null;
+    public override bool IsRunning(string id) => _runtime.Find(id) is not null;
 
-    protected override bool RunsByOurStart(string id) => _runtime.Find(id)?.Ours is not null;
+    public override bool RunsByOurStart(string id) => _runtime.Find(id)?.Ours is not null;
 
-    protected override string? TroubleOf(string id) => _runtime.Newest(id) is { Monitor: not { IsAlive: true }, Init.IsAlive: true }
+    public override string? TroubleOf(string id) => _runtime.Newest(id) is { Monitor: not { IsAlive: true }, Init.IsAlive: true }
         ? $"container {id} is running, but its lxc-start has died, so Proxmox shows it as stopped: stop and start it with actorha vm"
         : null;
 
-    protected override bool HasRebootRequest(string id) => _exits.Of(id, PidOf(id)) == ContainerExit.Reboot;
+    public override bool HasRebootRequest(string id) => _exits.Of(id, PidOf(id)) == ContainerExit.Reboot;
 
     protected override void CancelReboot(string id)
     {
         _exits.Forget(id);
-        if (File.Exists($"{_options.LxcPath}/{id}/reboot")) File.Delete($"{_options.LxcPath}/{id}/reboot");
+        if (File.Exists($"{Pve.Options.LxcPath}/{id}/reboot")) File.Delete($"{Pve.Options.LxcPath}/{id}/reboot");
     }
 
-    protected override async Task<VmActivity> CompleteAsync(
+    public override async Task<VmActivity> CompleteAsync(
         string id, VmActivity activity, List<ProxmoxTaskProcess> work, TimeSpan readTimeout)
     {
-        var isStarting = _numbers.Managed.TryGetValue(id, out var vm) && _background.IsRunning(vm);
+        var isStarting = Pve.Ids.Managed.TryGetValue(id, out var vm) && _background.IsRunning(vm);
         return activity with { IsBusy = activity.IsBusy || await IsStillChangingAsync(id), IsStarting = isStarting };
     }
 
@@ -215,7 +215,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
             if (why is null) _runtime.ExpectNone(id);
             return why;
         });
-        return await Task.WhenAny(check, Task.Delay(_options.CallTimeout, cancel)) == check ? await check : HostStorage.NoAnswerMessage;
+        return await Task.WhenAny(check, Task.Delay(Pve.Options.CallTimeout, cancel)) == check ? await check : HostStorage.NoAnswerMessage;
     }
 
     /// <summary>Asking systemd takes processor time from the starts, so it is done far less often than the look for the init.</summary>

@@ -81,6 +81,9 @@ internal sealed class ReplicatedVm
     /// <summary>Whether it has local disks, and a job would send all of them to this host.</summary>
     internal bool IsSentTo(MemberName host) => Disks.Count > 0 && Unreplicated is null && Jobs.Exists(job => TargetOf(job) == host);
 
+    /// <summary>Null if that host has the configuration; otherwise says which has.</summary>
+    internal string? WhyNotOn(MemberName? host) => File.Node == host ? null : $"Proxmox has VM {Id} on {File.Node}, not on {host}";
+
     /// <summary>Why its local disks rule out a migration to this host; null = they do not.</summary>
     internal string? WhyNotMigrate(MemberName host) =>
         HasLocalDisks && !IsSentTo(host) ? ProxmoxDisks.WhyLocal(Id, File, _files) : null;

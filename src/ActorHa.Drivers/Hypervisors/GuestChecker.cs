@@ -5,8 +5,8 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors;
 
-// Checks of guests and their disks.
-public sealed partial class HostHypervisor : IChecksGuests
+/// <summary>Checks guests and their disks.</summary>
+internal sealed class GuestChecker(HostBackends backends, VmProcessMonitor processes) : IChecksGuests
 {
     private static readonly Task<ProbeAnswer> NotHere = Task.FromResult(new ProbeAnswer(ProbeOutcome.Unknown, "it has no process here"));
 
@@ -14,16 +14,20 @@ public sealed partial class HostHypervisor : IChecksGuests
 
     /// <inheritdoc/>
     public Task<ProbeAnswer> PingGuestAgentAsync(VmName vm, TimeSpan timeout, CancellationToken cancel) =>
-        LiveProcessesOf(vm) is [{ Backend: { } backend } watched, ..] ? backend.PingGuestAgentAsync(watched, timeout, cancel) : NotHere;
+        processes.LiveProcessesOf(vm) is [{ Backend: { } backend } watched, ..]
+            ? backend.PingGuestAgentAsync(watched, timeout, cancel)
+            : NotHere;
 
     /// <inheritdoc/>
     public Task<ProbeAnswer> RunInGuestAsync(VmName vm, ProbeConfig probe, CancellationToken cancel) =>
-        LiveProcessesOf(vm) is [{ Backend: { } backend } watched, ..] ? backend.RunInGuestAsync(watched, probe, cancel) : NotHere;
+        processes.LiveProcessesOf(vm) is [{ Backend: { } backend } watched, ..]
+            ? backend.RunInGuestAsync(watched, probe, cancel)
+            : NotHere;
 
     /// <inheritdoc/>
     public async Task<ProbeAnswer> ReadDisksAsync(VmName vm, VmConfig config, TimeSpan timeout, CancellationToken cancel)
     {
-        if (BackendOf(config.Driver) is not { } backend)
+        if (backends.Of(config.Driver) is not { } backend)
             return new(ProbeOutcome.Unknown, $"this version has no driver \"{config.Driver}\"");
         // A reading may be stuck in the kernel for ever, so each has a thread of its own, and no second one is begun.
         var reading = _readings.GetValueOrDefault(vm) is { IsCompleted: false } open ? open : _readings[vm] = BeginReading();
@@ -43,5 +47,5 @@ public sealed partial class HostHypervisor : IChecksGuests
 
     /// <inheritdoc/>
     public async Task<bool> ResumeAfterIoErrorAsync(VmName vm, CancellationToken cancel) =>
-        LiveProcessesOf(vm) is [{ Backend: { } backend } watched] && await backend.ResumeAfterIoErrorAsync(watched, cancel);
+        processes.LiveProcessesOf(vm) is [{ Backend: { } backend } watched] && await backend.ResumeAfterIoErrorAsync(watched, cancel);
 }

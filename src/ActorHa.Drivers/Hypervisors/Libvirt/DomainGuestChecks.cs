@@ -4,8 +4,8 @@ using ActorHa.Drivers.Hypervisors.Processes;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-// Checks of guests. libvirt holds the guest agent's socket and QEMU's monitor, so both are used through its daemon, which may hang.
-internal sealed partial class LibvirtBackend
+/// <summary>Checks guests through libvirt's daemon, which holds the guest agent's socket and QEMU's monitor, and may hang.</summary>
+internal sealed class DomainGuestChecks(LibvirtOptions options, LibvirtClient client)
 {
     // virErrorNumber: VIR_ERR_AGENT_UNRESPONSIVE, and VIR_ERR_AGENT_COMMAND_TIMEOUT since libvirt 11.2
     private const int AgentUnresponsive = 86, AgentTimeout = 112;
@@ -16,8 +16,7 @@ internal sealed partial class LibvirtBackend
     private readonly ConcurrentDictionary<VmName, Task<ProbeAnswer>> _pings = new();
     private readonly ConcurrentDictionary<VmName, Task<bool>> _resumes = new();
 
-    /// <inheritdoc/>
-    public async Task<ProbeAnswer> PingGuestAgentAsync(WatchedVm vm, TimeSpan timeout, CancellationToken cancel)
+    internal async Task<ProbeAnswer> PingGuestAgentAsync(WatchedVm vm, TimeSpan timeout, CancellationToken cancel)
     {
         var name = vm.Process.Vm;
         var ping = _pings.GetValueOrDefault(name) is { IsCompleted: false } open
@@ -29,22 +28,21 @@ internal sealed partial class LibvirtBackend
         }
         catch (TimeoutException)
         {
-            return new(ProbeOutcome.Unknown, NoAnswerMessage);
+            return new(ProbeOutcome.Unknown, LibvirtClient.NoAnswerMessage);
         }
     }
 
-    /// <inheritdoc/>
-    public async Task<bool> ResumeAfterIoErrorAsync(WatchedVm vm, CancellationToken cancel)
+    internal async Task<bool> ResumeAfterIoErrorAsync(WatchedVm vm, CancellationToken cancel)
     {
         var name = vm.Process.Vm;
         if (_resumes.GetValueOrDefault(name) is { IsCompleted: false }) return false;
-        return await (_resumes[name] = LibvirtClient.OnThread(() => _client.Ask(Resume))).WaitAsync(cancel);
+        return await (_resumes[name] = LibvirtClient.OnThread(() => client.Ask(Resume))).WaitAsync(cancel);
 
         bool Resume(LibvirtConnection connection)
         {
             var id = vm.Process.Id ?? name.Value;
             using var domain = connection.Find(id);
-            if (domain?.Pause != DomainPauseReason.ForIoError || DomainStatus.Read(_options.RuntimeDirectory, id) is not { Job: "" })
+            if (domain?.Pause != DomainPauseReason.ForIoError || DomainStatus.Read(options.RuntimeDirectory, id) is not { Job: "" })
                 return false;
             // The daemon may have hung for long, and the cluster may have decided something else since.
             if (cancel.IsCancellationRequested) return false;
@@ -57,7 +55,7 @@ internal sealed partial class LibvirtBackend
     {
         try
         {
-            return _client.Ask(connection =>
+            return client.Ask(connection =>
             {
                 using var domain = connection.Find(name);
                 domain?.PingGuestAgent((int)Math.Ceiling(timeout.TotalSeconds));

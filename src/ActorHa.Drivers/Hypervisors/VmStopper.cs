@@ -4,17 +4,17 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors;
 
-// Stopping a VM: ask the guest, kill, flush, and make sure that nothing can bring it back.
-public sealed partial class HostHypervisor
+/// <summary>Stops a VM: asks the guest, kills, flushes, and makes sure that nothing can bring it back.</summary>
+internal sealed class VmStopper(
+    HypervisorOptions options, HostBackends backends, BlockingSystemCalls kernel, VmProcessMonitor processes, VmStorageControl storage)
 {
     // How long a stop waits for what only the hypervisor's daemon knows of a process. It takes milliseconds, unless the daemon hangs.
     private static readonly TimeSpan RefreshBeforeShutdown = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RefreshBeforeKill = TimeSpan.FromMilliseconds(250);
 
-    /// <inheritdoc/>
-    public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel)
+    internal Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel)
     {
-        var queue = QueueOf(vm);
+        var queue = processes.QueueOf(vm);
         return queue.StopAsync(grace <= TimeSpan.Zero, async endGrace =>
         {
             StopAnswer answer;
@@ -27,7 +27,7 @@ public sealed partial class HostHypervisor
                 answer = new StopAnswer(vm, false, e.Message);
             }
 
-            ForgetUnreportedExits(vm);
+            processes.ForgetUnreportedExits(vm);
             var departure = await queue.DepartureAsync();
             return answer with { MayHaveMoved = departure >= MigrationExit.Possible, WasMigrated = departure == MigrationExit.Migrated };
         }, cancel);
@@ -44,15 +44,16 @@ public sealed partial class HostHypervisor
         // scan has found in addition. ActorHa starts only one process for a VM, but none may survive a stop.
         for (var search = 1; ; search++)
         {
-            foreach (var watched in LiveProcessesOf(vm).Where(handled.Add))
+            foreach (var watched in processes.LiveProcessesOf(vm).Where(handled.Add))
             {
                 var how = await EndAsync(watched, grace, queue, endGrace, cancel);
-                if (how is not null) outcomes.Add($"pid {watched.Process.Pid} {how}");
-                else stuck.Add($"pid {watched.Process.Pid} was killed but has not exited: {KernelStateOf(watched.Process.Pid)}");
+                var pid = watched.Process.Pid;
+                if (how is not null) outcomes.Add($"pid {pid} {how}");
+                else stuck.Add($"pid {pid} was killed but has not exited: {VmProcessMonitor.KernelStateOf(pid)}");
             }
 
-            found = await SearchAsync(cancel);
-            if (search == 2 || LiveProcessesOf(vm).All(handled.Contains)) break;
+            found = await processes.SearchAsync(cancel);
+            if (search == 2 || processes.LiveProcessesOf(vm).All(handled.Contains)) break;
         }
 
         if (stuck.Count > 0) return new StopAnswer(vm, false, string.Join(", ", stuck));
@@ -62,7 +63,7 @@ public sealed partial class HostHypervisor
             return new StopAnswer(vm, false, $"gone, but the files that pid {string.Join(", ", unlisted)} held open could not be listed");
         try
         {
-            if (await queue.FlushAsync().WaitAsync(_options.KillTimeout, cancel) is { } trouble)
+            if (await queue.FlushAsync().WaitAsync(options.KillTimeout, cancel) is { } trouble)
                 return new StopAnswer(vm, false, $"gone, but {trouble}");
         }
         catch (TimeoutException)
@@ -70,14 +71,11 @@ public sealed partial class HostHypervisor
             return new StopAnswer(vm, false, "gone, but its images are still being flushed");
         }
 
-        foreach (var one in _backends)
+        foreach (var one in backends.All)
             if (await one.SettleAsync(vm, cancel) is { } open) return new StopAnswer(vm, false, $"gone, but {open}");
-        if (await ReleaseStorageAsync(vm, cancel) is { } held) return new StopAnswer(vm, false, $"gone, but {held}");
+        if (await storage.ReleaseAfterStopAsync(vm, cancel) is { } held) return new StopAnswer(vm, false, $"gone, but {held}");
         return new StopAnswer(vm, true, outcomes.Count == 0 ? "it does not run" : $"{string.Join(", ", outcomes)}; flushed");
     }
-
-    private List<WatchedVm> LiveProcessesOf(VmName vm) =>
-        [.. _watched.Values.Where(w => w.Process.Is(vm) && !w.Ended.IsCompleted && !IsOtherGuest(w.Process))];
 
     /// <summary>Ends one process, and returns how it ended; null if it has not exited.</summary>
     private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, VmOperationQueue queue, CancellationToken endGrace,
@@ -88,24 +86,16 @@ public sealed partial class HostHypervisor
         await Task.WhenAny(refreshed, Task.Delay(grace > TimeSpan.Zero ? RefreshBeforeShutdown : RefreshBeforeKill, cancel));
         // The open files can be listed only while the process exists. If the listing hangs, the kill goes ahead without it.
         if (watched.Handle.HoldsImages)
-            await Task.WhenAny(queue.ListAsync(watched.Process.Pid, _kernel.OpenFiles), Task.Delay(_kernel.ListTimeout, cancel));
+            await Task.WhenAny(queue.ListAsync(watched.Process.Pid, kernel.OpenFiles), Task.Delay(kernel.ListTimeout, cancel));
         cancel.ThrowIfCancellationRequested();
         watched.ExpectExit();
         var how = "killed";
         if (grace > TimeSpan.Zero && await AskGuestAsync(watched, grace, endGrace, cancel)) how = "the guest shut down";
         else watched.Kill();
-        await Task.WhenAny(watched.Ended, Task.Delay(_options.KillTimeout, cancel));
+        await Task.WhenAny(watched.Ended, Task.Delay(options.KillTimeout, cancel));
         cancel.ThrowIfCancellationRequested();
         return watched.Ended.IsCompleted ? how : null;
     }
-
-    /// <summary>
-    /// Only presses the VM's power button. If the guest then shuts down, that is reported as its own shutdown. Returns false if the VM has
-    /// no known process, or the button cannot be pressed.
-    /// </summary>
-    public async Task<bool> PressPowerButtonAsync(VmName vm, CancellationToken cancel) =>
-        _watched.Values.FirstOrDefault(w => w.Process.Vm == vm) is { Backend: { } backend } watched
-        && await backend.PressPowerButtonAsync(watched, cancel);
 
     /// <summary>Presses the power button and waits; true when the process ended within <paramref name="grace"/>.</summary>
     private static async Task<bool> AskGuestAsync(WatchedVm vm, TimeSpan grace, CancellationToken endGrace, CancellationToken cancel)
@@ -125,19 +115,6 @@ public sealed partial class HostHypervisor
         catch (OperationCanceledException)
         {
             return vm.Ended.IsCompleted;
-        }
-    }
-
-    private static string KernelStateOf(int pid)
-    {
-        try
-        {
-            return File.ReadLines($"/proc/{pid}/status").FirstOrDefault(l => l.StartsWith("State:", StringComparison.Ordinal))
-                ?? "state unknown";
-        }
-        catch (IOException)
-        {
-            return "state unknown";
         }
     }
 }

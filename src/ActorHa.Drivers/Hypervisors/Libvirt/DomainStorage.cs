@@ -5,14 +5,13 @@ using ActorHa.Drivers.Storage;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-// This part describes a domain's disks to the storage drivers.
-internal sealed partial class LibvirtBackend
+/// <summary>Describes a domain's disks to the storage drivers.</summary>
+internal sealed class DomainStorage(LibvirtOptions options, MemberName self)
 {
     /// <summary>Where libvirt last said that each volume of a pool is; null = this host does not have it.</summary>
     private readonly ConcurrentDictionary<string, string?> _volumePaths = new();
 
-    /// <inheritdoc/>
-    public VmStorageParts StorageOf(VmName vm, string definition) => StorageOf(vm, definition, _host, _volumePaths) with { KeyOf = KeyOf };
+    internal VmStorageParts StorageOf(VmName vm, string definition) => StorageOf(vm, definition, self, _volumePaths) with { KeyOf = KeyOf };
 
     /// <summary>A domain's disks on a host whose pools have their volumes at these paths.</summary>
     internal static VmStorageParts StorageOf(VmName vm, string definition, MemberName host, IReadOnlyDictionary<string, string?> paths)
@@ -32,19 +31,18 @@ internal sealed partial class LibvirtBackend
         };
     }
 
-    /// <inheritdoc/>
-    public void LocateDisks(VmName vm, string definition)
+    internal void LocateDisks(VmName vm, string definition)
     {
-        var volumes = LibvirtDomain.Of(DomainXmlBuilder.Read(definition, vm, _host, Epoch.None)).PoolVolumes().ToList();
+        var volumes = LibvirtDomain.Of(DomainXmlBuilder.Read(definition, vm, self, Epoch.None)).PoolVolumes().ToList();
         if (volumes.Count == 0) return;
-        using var connection = LibvirtConnection.Open(_options.Uri);
+        using var connection = LibvirtConnection.Open(options.Uri);
         foreach (var (disk, pool, volume) in volumes) _volumePaths[disk] = connection.Volume(pool, volume).Path;
     }
 
     private string? KeyOf(RbdImage image)
     {
         if (image.Secret is not { } secret) return null;
-        using var connection = LibvirtConnection.Open(_options.Uri);
+        using var connection = LibvirtConnection.Open(options.Uri);
         return connection.CephKey((string?)secret.Attribute("uuid"), (string?)secret.Attribute("usage") ?? "");
     }
 }
