@@ -1,3 +1,4 @@
+using ActorHa.Agent.Observing;
 using ActorHa.Agent.Vms;
 using ActorHa.Core;
 using ActorHa.Ports;
@@ -18,7 +19,7 @@ namespace ActorHa.Agent.Actors;
 /// </list>
 /// </summary>
 public sealed class HostWatcherActor(
-    IHypervisor hypervisor, IActorRef quorum, ILogger log, GuestStateMonitor? guestStates) : StateMachineActor<HostWatcherMessage>
+    GatedHypervisor hypervisor, IActorRef quorum, ILogger log, GuestStateMonitor? guestStates) : StateMachineActor<HostWatcherMessage>
 {
     private static readonly TimeSpan ScanInterval = TimeSpan.FromSeconds(5);
 
@@ -40,7 +41,7 @@ public sealed class HostWatcherActor(
     private KillAllVmProcesses? _killOrder;
 
     /// <summary>Creates a watcher that does not track paused or hung guests.</summary>
-    public HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, ILogger log)
+    public HostWatcherActor(GatedHypervisor hypervisor, IActorRef quorum, ILogger log)
         : this(hypervisor, quorum, log, null)
     {
     }
@@ -174,8 +175,7 @@ public sealed class HostWatcherActor(
 
     private async Task<HostWatcherMessage> ScanAsync(Instant asked, CancellationToken cancel)
     {
-        if (hypervisor is not IFollowsOperations driver) return new VmScanCompleted(await hypervisor.FindAsync(cancel), asked);
-        var search = await driver.SearchAsync(cancel);
+        var search = await hypervisor.SearchAsync(cancel);
         return new VmScanCompleted(search.Vms, asked) { Activities = search.Activities, Guests = search.Guests };
     }
 
@@ -221,11 +221,11 @@ public sealed class HostWatcherActor(
     /// <summary>Reads the hypervisor's configuration apart from the scan, because its file system can hang for seconds.</summary>
     private void BeginDescribing()
     {
-        if (_isDescribing || hypervisor is not IDescribesVms driver) return;
+        if (_isDescribing) return;
         _isDescribing = true;
 
         // After a failure, the decision loop keeps the previous descriptions, and the next tick tries again.
-        Pipe(async cancel => new VmDescriptionsRead([.. await driver.DescribeAsync(cancel)]), _ => new VmDescriptionsRead(default));
+        Pipe(async cancel => new VmDescriptionsRead([.. await hypervisor.DescribeAsync(cancel)]), _ => new VmDescriptionsRead(default));
     }
 
     /// <summary>A VM that was migrated here is adopted only when its configuration is known to have followed.</summary>

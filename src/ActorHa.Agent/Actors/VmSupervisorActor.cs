@@ -1,3 +1,4 @@
+using ActorHa.Agent.Observing;
 using ActorHa.Core;
 using ActorHa.Ports;
 using Akka.Actor;
@@ -18,7 +19,7 @@ namespace ActorHa.Agent.Actors;
 public sealed class VmSupervisorActor(
     VmName vm,
     VmLifecycle lifecycle,
-    IHypervisor hypervisor,
+    GatedHypervisor hypervisor,
     IActorRef hostWatcher,
     IActorRef quorum,
     Func<VmName, string> whyStarted,
@@ -41,7 +42,7 @@ public sealed class VmSupervisorActor(
     protected override void OnMessage(VmMessage message)
     {
         var now = Now;
-        var disks = (hypervisor as IFollowsDisks)?.DisksOf(vm);
+        var disks = hypervisor.DisksOf(vm);
         foreach (var effect in lifecycle.Receive(message, now, disks))
         {
             switch (effect)
@@ -89,14 +90,13 @@ public sealed class VmSupervisorActor(
     private void Migrate(MigrationOrder order)
     {
         // The driver is called on the actor's thread, so that it gets the steps in order. The call does not block.
-        var answer = (hypervisor as IMigratesVms)?.MigrateAsync(vm, order)
-            ?? Task.FromResult(new MigrationAnswer(MigrationOutcome.Impossible, "its driver cannot migrate"));
+        var answer = hypervisor.MigrateAsync(vm, order);
         VmMigrated Answer(MigrationAnswer result) => new(order.Id, order.Step!.Value, result);
         Pipe(async _ => Answer(await answer), failure => Answer(new(MigrationOutcome.Failed, failure.Message)));
     }
 
     private async Task<VmMessage> ReplicateAsync(ReplicationOrder order) =>
-        new VmReplicated(order.Index, await ((IReplicatesDisks)hypervisor).ReplicateAsync(vm, order, CancellationToken.None));
+        new VmReplicated(order.Index, await hypervisor.ReplicateAsync(vm, order, CancellationToken.None));
 
     private async Task<VmMessage> StartAsync(StartVm start)
     {

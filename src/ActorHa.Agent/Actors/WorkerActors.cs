@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using ActorHa.Agent.Composition;
 using ActorHa.Agent.Fencing;
 using ActorHa.Agent.Heartbeats;
+using ActorHa.Agent.Observing;
 using ActorHa.Agent.Vms;
 using ActorHa.Agent.Watching;
 using ActorHa.Core;
@@ -26,7 +27,7 @@ public sealed class WorkerActors(
     MemberIdentity who,
     ActorSystem actors,
     FencePlugs plugs,
-    IHypervisor? hypervisor,
+    GatedHypervisor? hypervisor,
     IPeerProbe probe,
     HeartbeatRouter router,
     HeartbeatThread heartbeats,
@@ -95,7 +96,7 @@ public sealed class WorkerActors(
 
         if (hypervisor is null || _hostWatcher is null) return;
         // The driver must know a VM before its supervisor asks for a scan.
-        UpdateHypervisor(state);
+        hypervisor.Update(HypervisorUpdate.Of(state, who.Name));
         AddSupervisors(state, hypervisor, _hostWatcher);
     }
 
@@ -109,7 +110,7 @@ public sealed class WorkerActors(
     public void Confirm(bool isCurrent)
     {
         if (isCurrent) _hasBeenCurrent = true;
-        (hypervisor as IKnowsVms)?.Confirm(isCurrent);
+        hypervisor?.Confirm(isCurrent);
     }
 
     /// <inheritdoc/>
@@ -153,7 +154,7 @@ public sealed class WorkerActors(
         }
     }
 
-    private void AddSupervisors(ClusterState state, IHypervisor driver, IActorRef hostWatcher)
+    private void AddSupervisors(ClusterState state, GatedHypervisor driver, IActorRef hostWatcher)
     {
         foreach (var vm in state.Vms.Keys.Where(vm => !_supervisors.ContainsKey(vm)))
             _supervisors[vm] = StartSupervisor(vm, state.Config.Timers, driver, hostWatcher);
@@ -177,38 +178,6 @@ public sealed class WorkerActors(
         _wasObserving = state.IsObserving;
     }
 
-    private void UpdateHypervisor(ClusterState state)
-    {
-        (hypervisor as IKnowsHosts)?.Know(state.Config.Hosts.Keys.ToDictionary(host => host, host => HasBootEnded(state.Host(host))));
-        var definitions = DefinitionsOf(state);
-
-        // The released VMs come first, because the driver gives a VM back as soon as it is missing from the definitions.
-        (hypervisor as IObservesVms)?.Know(state.GivenBack.Where(vm => GiveBackRules.HasLeft(state, vm.Key)).ToDictionary());
-        (hypervisor as IKnowsVms)?.Know(definitions);
-        (hypervisor as IFollowsOperations)?.Know(state.Config.Vms.Keys.ToDictionary(vm => vm, vm => PlaceOf(state, vm)));
-    }
-
-    private Dictionary<VmName, VmDefinition> DefinitionsOf(ClusterState state)
-    {
-        // A member of an older version would not recognise a process that runs under the guest's original name.
-        var keepsNames = state.AllHave(Feature.OriginalGuestNames);
-        return state.Config.Vms.ToDictionary(vm => vm.Key, vm => new VmDefinition(vm.Value.Driver, vm.Value.Definition)
-        {
-            Identity = VmIdentity.Of(state, vm.Key),
-            Name = keepsNames ? state.Vm(vm.Key).Origin?.Name ?? vm.Key.Value : null,
-        });
-    }
-
-    /// <summary>Whether a host's last boot is proven to have ended. Nothing is proven about a host that has never joined.</summary>
-    private static bool HasBootEnded(HostState host) => host.Joined > Incarnation.None && !host.IsLiving;
-
-    private VmPlace PlaceOf(ClusterState s, VmName vm)
-    {
-        var state = s.Vm(vm);
-        var isSettled = s.OperationOf(vm) is null && s.PhaseOf(vm) is VmPhase.Active or VmPhase.Stopped or VmPhase.Waiting;
-        return new VmPlace(GiveBackRules.HomeOf(s, vm) == who.Name, state.SavedOn == who.Name, isSettled);
-    }
-
     private IActorRef StartFencer(MemberName host)
     {
         var started = clock.Now;
@@ -217,7 +186,7 @@ public sealed class WorkerActors(
         return actors.ActorOf(Props.Create(() => new FencerActor(host, started, plugs, Quorum, log, newest)), $"fencer-{host}");
     }
 
-    private IActorRef StartSupervisor(VmName vm, Timers timers, IHypervisor driver, IActorRef hostWatcher)
+    private IActorRef StartSupervisor(VmName vm, Timers timers, GatedHypervisor driver, IActorRef hostWatcher)
     {
         var lifecycle = new VmLifecycle(clock.Now, timers.RetryFirst) { MayBeRecordedAsRunning = () => MayBeRecordedAsRunning(vm) };
         var log = logs.CreateLogger("vm");

@@ -53,12 +53,12 @@ public sealed class ApiModule : IAsyncDisposable
         Procedures.ProcedureModule.Register(agent, _server);
         _server.MapPost<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);
         _server.MapPost<ProcedureNoticeCommand>(ApiContract.NotifyProcedure, notice => Task.FromResult(notifications.Announce(notice)));
-        var requests = new HookRequestHandler(agent.Parts.Hypervisor as IFollowsOperations, agent.Commands.DecideAsync, TimeProvider.System)
+        var requests = new HookRequestHandler(agent.Hypervisor, agent.Commands.DecideAsync, TimeProvider.System)
         {
             IsQuorate = () => model.Now?.View.Quorate == true,
         };
         _server.MapPost<HookRequestCommand>(ApiContract.HookRequest, requests.AnswerAsync);
-        _server.MapPost<FencePeerCommand>(ApiContract.FencePeer, c => vms.Storage.AnswerAsync(agent.Parts.Hypervisor as IUsesStorage, c));
+        _server.MapPost<FencePeerCommand>(ApiContract.FencePeer, c => vms.Storage.AnswerAsync(agent.Hypervisor, c));
         _server.MapPost<EvacuateCommand>(ApiContract.HostEvacuate, command => GracefulStop.EvacuateAsync(agent, command.Operator));
     }
 

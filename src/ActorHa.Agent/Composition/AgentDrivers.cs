@@ -42,6 +42,9 @@ public sealed record AgentDrivers(
     /// <summary>False until <see cref="WhyExcluded"/> is known.</summary>
     public Func<bool> IsMembershipKnown { get; init; } = () => true;
 
+    /// <summary>The folder of libvirt's persistent definitions.</summary>
+    public string LibvirtDefinitions { get; init; } = "";
+
     /// <summary>Wraps each background job, by its name.</summary>
     public Func<string, BackgroundJob, BackgroundJob>? DecorateJob { get; init; }
 

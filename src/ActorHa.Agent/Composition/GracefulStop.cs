@@ -38,7 +38,7 @@ internal sealed class GracefulStop(AgentContext agent, ClusterSystemHost cluster
         var log = agent.Logs.CreateLogger("agent");
         AgentLog.Leaving(log, answer.Because);
         if (shutdown)
-            await new ShutdownHandover(Owned, agent.Parts.Hypervisor, ExtendTimeout, TimeProvider.System).RunAsync(answer.Accepted);
+            await new ShutdownHandover(Owned, agent.Hypervisor, ExtendTimeout, TimeProvider.System).RunAsync(answer.Accepted);
         await WhileAsync(() => IsMigrating, MigrationsWithin);
         await cluster.LeaveAsync();
         // The watchdog is disarmed before the thread that feeds it ends. Without quorum it stays armed.

@@ -7,6 +7,7 @@ using ActorHa.Core;
 using ActorHa.Drivers.Fencing;
 using ActorHa.Drivers.Fencing.Watchdog;
 using ActorHa.Drivers.Hypervisors;
+using ActorHa.Drivers.Hypervisors.Libvirt;
 using ActorHa.Drivers.Journal.Etcd;
 using ActorHa.Hooks;
 using ActorHa.Ports;
@@ -60,6 +61,7 @@ public static class ProductionDrivers
         {
             Checkpoints = new EtcdCheckpointStore(members, settings.Cluster),
             Secrets = secrets,
+            LibvirtDefinitions = new LibvirtOptions().DefinitionDirectory,
             ProbeFencing = (state, host) => FenceProbe.RunAsync(state, host, secrets, CancellationToken.None),
             CountVoters = new EtcdVoters(members).CountAsync,
             WhyExcluded = () => membership?.WhyExcluded,

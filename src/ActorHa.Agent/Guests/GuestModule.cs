@@ -2,7 +2,6 @@ using ActorHa.Agent.Api;
 using ActorHa.Agent.Forecasting;
 using ActorHa.Agent.Modules;
 using ActorHa.Core;
-using ActorHa.Drivers.Hypervisors.Libvirt;
 using ActorHa.Ports;
 using ActorHa.Ports.Api;
 
@@ -24,8 +23,8 @@ public sealed class GuestModule
     public GuestModule(AgentContext agent, ForecastModule forecasts)
     {
         (_agent, _forecasts) = (agent, forecasts);
-        var (self, files) = (agent.Who.Name, new GuestFiles(agent.Settings.Proxmox.ConfigDir, new LibvirtOptions().DefinitionDirectory));
-        var disks = agent.Parts.Hypervisor is IUsesStorage storage ? new GuestDiskCheck(self, storage, LookWithin) : null;
+        var (self, files) = (agent.Who.Name, new GuestFiles(agent.Settings.Proxmox.ConfigDir, agent.Parts.LibvirtDefinitions));
+        var disks = agent.Hypervisor is { } storage ? new GuestDiskCheck(self, storage, LookWithin) : null;
         _files = new GuestFileForwarder(self, Read)
         {
             Signing = () => agent.ReadModel.Now?.State.Trust?.Key is { } key ? (agent.Keys, key) : null,

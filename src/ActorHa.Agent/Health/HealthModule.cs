@@ -1,6 +1,5 @@
 using ActorHa.Agent.Modules;
 using ActorHa.Agent.Vms;
-using ActorHa.Ports;
 
 namespace ActorHa.Agent.Health;
 
@@ -10,8 +9,7 @@ public static class HealthModule
     /// <summary>Registers the module. A witness runs it too, because it checks the failures that hosts record.</summary>
     public static void Register(AgentContext agent, VmModule vms)
     {
-        var checks = agent.Parts.Hypervisor as IChecksGuests;
-        var job = new HealthJob(agent.ReadModel, vms.Guests, checks, agent.Commands.Tell, agent.Logs.CreateLogger("health"));
+        var job = new HealthJob(agent.ReadModel, vms.Guests, agent.Hypervisor, agent.Commands.Tell, agent.Logs.CreateLogger("health"));
         agent.OnNewHead += _ => job.Wake();
         agent.Jobs.Add("guest health", job.RunAsync);
     }

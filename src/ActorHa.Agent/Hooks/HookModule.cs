@@ -32,7 +32,7 @@ public static class HookModule
         agent.Alarms.Add(() => list.Alarms);
         cluster.LocalStatus.Hooks = () => list.Report() with { Planned = agent.Settings.Proxmox.InstallsHook ? "proxmox" : null };
 
-        if (agent.Parts.Hypervisor is IObservesVms hypervisor)
+        if (agent.Hypervisor is { } hypervisor)
             agent.Jobs.Add("giving VMs back", new UnprotectJob(agent, hypervisor, Unhook).RunAsync);
 
         IEnumerable<string> Drivers()

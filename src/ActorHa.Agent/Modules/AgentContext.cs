@@ -28,6 +28,9 @@ public sealed class AgentContext(MemberSettings settings, MemberIdentity who, Ag
     /// <summary>The drivers, behind <see cref="Gate"/>.</summary>
     public AgentDrivers Parts => field ??= Gate.Guard(parts);
 
+    /// <summary>The hypervisor of <see cref="Parts"/>, with all its capabilities; null on a witness.</summary>
+    public GatedHypervisor? Hypervisor => (GatedHypervisor?)Parts.Hypervisor;
+
     /// <summary>Signs this host's entries, and checks those of others.</summary>
     public JournalKeys Keys { get; } = new();
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
+using ActorHa.Agent.Vms;
 using ActorHa.Core;
 using ActorHa.Ports;
 
@@ -7,9 +8,10 @@ namespace ActorHa.Agent.Observing;
 
 /// <summary>
 /// A hypervisor that is only searched and read unless the gate is open. While VMs are given back, it is told that none is managed.
+/// It offers every capability, and answers by itself for one that the driver lacks.
 /// </summary>
-internal sealed class GatedHypervisor
-    : IHypervisor, IKnowsVms, IKnowsHosts, IDescribesVms, IFollowsDisks, IFollowsOperations, IMigratesVms, IObservesVms,
+public sealed class GatedHypervisor
+    : IHypervisor, IDescribesVms, IFollowsDisks, IFollowsOperations, IMigratesVms, IObservesVms,
         IChecksGuests, IUsesStorage, IReplicatesDisks, IHasQuorumDevice, IKnowsHostWork
 {
     private static readonly Task<IReadOnlyList<VmDescription>> Nothing = Task.FromResult<IReadOnlyList<VmDescription>>([]);
@@ -18,127 +20,190 @@ internal sealed class GatedHypervisor
     private readonly IHypervisor _inner;
     private readonly ActionGate _gate;
 
+    // The driver's optional capabilities; null = it lacks that one.
+    private readonly IKnowsVms? _vms;
+    private readonly IKnowsHosts? _hosts;
+    private readonly IDescribesVms? _descriptions;
+    private readonly IFollowsDisks? _disks;
+    private readonly IFollowsOperations? _operations;
+    private readonly IMigratesVms? _migrations;
+    private readonly IObservesVms? _observation;
+    private readonly IChecksGuests? _checks;
+    private readonly IUsesStorage? _storage;
+    private readonly IReplicatesDisks? _replication;
+    private readonly IHasQuorumDevice? _quorumDevice;
+    private readonly IKnowsHostWork? _work;
+
     // Only the decision loop touches these.
     private IReadOnlyDictionary<VmName, VmDefinition>? _configured;
     private bool _isCurrent;
 
+    /// <summary>Puts a driver behind a gate.</summary>
     public GatedHypervisor(IHypervisor inner, ActionGate gate)
     {
         (_inner, _gate) = (inner, gate);
+        _vms = inner as IKnowsVms;
+        _hosts = inner as IKnowsHosts;
+        _descriptions = inner as IDescribesVms;
+        _disks = inner as IFollowsDisks;
+        _operations = inner as IFollowsOperations;
+        _migrations = inner as IMigratesVms;
+        _observation = inner as IObservesVms;
+        _checks = inner as IChecksGuests;
+        _storage = inner as IUsesStorage;
+        _replication = inner as IReplicatesDisks;
+        _quorumDevice = inner as IHasQuorumDevice;
+        _work = inner as IKnowsHostWork;
         gate.Changed += Tell;
     }
 
+    /// <inheritdoc/>
     public ChannelReader<VmNotice> Notices => _inner.Notices;
 
-    public IReadOnlyDictionary<VmName, int> Progress => (_inner as IMigratesVms)?.Progress ?? ImmutableDictionary<VmName, int>.Empty;
+    /// <inheritdoc/>
+    public IReadOnlyDictionary<VmName, int> Progress => _migrations?.Progress ?? ImmutableDictionary<VmName, int>.Empty;
 
+    /// <inheritdoc/>
     public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel) => _gate.IsOpen
         ? _inner.StartAsync(order, cancel)
         : Task.FromResult(new StartAnswer(order.Vm, order.Epoch, false, 0, ActionGate.Refusal));
 
+    /// <inheritdoc/>
     public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) =>
         _gate.IsOpen ? _inner.StopAsync(vm, grace, cancel) : Task.FromResult(new StopAnswer(vm, false, ActionGate.Refusal));
 
-    public Task<MigrationAnswer> MigrateAsync(VmName vm, MigrationOrder order) => _gate.IsOpen && _inner is IMigratesVms migrates
-        ? migrates.MigrateAsync(vm, order)
+    /// <inheritdoc/>
+    public Task<MigrationAnswer> MigrateAsync(VmName vm, MigrationOrder order) => _gate.IsOpen && _migrations is not null
+        ? _migrations.MigrateAsync(vm, order)
         : Task.FromResult(new MigrationAnswer(MigrationOutcome.Failed, ActionGate.Refusal));
 
     /// <summary>A driver corrects its hypervisor's configuration while it describes it.</summary>
     public Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) =>
-        _gate.IsOpen ? (_inner as IDescribesVms)?.DescribeAsync(cancel) ?? Nothing : InspectAsync(cancel);
+        _gate.IsOpen ? _descriptions?.DescribeAsync(cancel) ?? Nothing : InspectAsync(cancel);
 
+    /// <inheritdoc/>
     public Task<IReadOnlyList<VmDescription>> InspectAsync(CancellationToken cancel) =>
-        (_inner as IObservesVms)?.InspectAsync(cancel) ?? Nothing;
+        _observation?.InspectAsync(cancel) ?? Nothing;
 
+    /// <inheritdoc/>
     public async Task<IReadOnlyList<string>> GiveBackAsync(IReadOnlyList<VmName> autostart, CancellationToken cancel)
     {
         if (_gate.State != ActionGateState.GivingBack) return [ActionGate.Refusal];
-        return _inner is IObservesVms observes ? await observes.GiveBackAsync(autostart, cancel) : [];
+        return _observation is not null ? await _observation.GiveBackAsync(autostart, cancel) : [];
     }
 
-    public bool HadAutostart(VmName vm) => _inner is IObservesVms observes && observes.HadAutostart(vm);
+    /// <inheritdoc/>
+    public bool HadAutostart(VmName vm) => _observation is not null && _observation.HadAutostart(vm);
 
-    public void Know(IReadOnlyDictionary<VmName, VmDefinition> managed)
+    /// <summary>Passes a new state to the driver. Only the decision loop calls this.</summary>
+    public void Update(HypervisorUpdate update)
     {
-        _configured = managed;
+        _hosts?.Know(update.Hosts);
+
+        // The released VMs come first, because the driver gives a VM back as soon as it is missing from the managed ones.
+        _observation?.Know(update.GivenBack);
+        _configured = update.Managed;
         Tell();
+
+        // New places can make the driver write definitions, so it must have those by now.
+        _operations?.Know(update.Places);
     }
 
-    public void Know(IReadOnlyDictionary<VmName, GivenBackVm> givenBack) => (_inner as IObservesVms)?.Know(givenBack);
-
+    /// <summary>See <see cref="IKnowsVms.Confirm"/>. Only the decision loop calls this.</summary>
     public void Confirm(bool isCurrent)
     {
         _isCurrent = isCurrent;
         Tell();
     }
 
-    public void Know(IReadOnlyDictionary<MemberName, bool> hosts) => (_inner as IKnowsHosts)?.Know(hosts);
+    void IObservesVms.Know(IReadOnlyDictionary<VmName, GivenBackVm> givenBack) => _observation?.Know(givenBack);
 
-    public void Know(IReadOnlyDictionary<VmName, VmPlace> places) => (_inner as IFollowsOperations)?.Know(places);
+    void IFollowsOperations.Know(IReadOnlyDictionary<VmName, VmPlace> places) => _operations?.Know(places);
 
+    /// <inheritdoc/>
     public Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel) => _inner.FindAsync(cancel);
 
+    /// <inheritdoc/>
     public async Task<HostSearch> SearchAsync(CancellationToken cancel)
     {
-        if (_inner is not IFollowsOperations follows)
+        if (_operations is null)
             return new(await _inner.FindAsync(cancel), ImmutableDictionary<VmName, VmActivity>.Empty);
         var wasGivingBack = _gate.State == ActionGateState.GivingBack;
-        var search = await follows.SearchAsync(cancel);
+        var search = await _operations.SearchAsync(cancel);
         // Meanwhile the driver is told that no VM is managed, and would list the configured ones as unmanaged.
         return wasGivingBack || _gate.State == ActionGateState.GivingBack ? search with { Guests = null } : search;
     }
 
-    public bool IsOtherGuest(VmName vm, HookCall hook) => _inner is IFollowsOperations follows && follows.IsOtherGuest(vm, hook);
+    /// <inheritdoc/>
+    public bool IsOtherGuest(VmName vm, HookCall hook) => _operations is not null && _operations.IsOtherGuest(vm, hook);
 
-    public RequestStart Identify(VmName vm, HookCall hook) => ((IFollowsOperations)_inner).Identify(vm, hook);
+    /// <inheritdoc/>
+    public RequestStart Identify(VmName vm, HookCall hook) =>
+        _operations?.Identify(vm, hook) ?? throw new NotSupportedException("the driver has no hook");
 
+    /// <inheritdoc/>
     public Task<string> LacksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
         _inner.LacksAsync(vm, definition, cancel);
 
+    /// <inheritdoc/>
     public Task<ProbeAnswer> PingGuestAgentAsync(VmName vm, TimeSpan timeout, CancellationToken cancel) =>
-        (_inner as IChecksGuests)?.PingGuestAgentAsync(vm, timeout, cancel) ?? CannotCheck;
+        _checks?.PingGuestAgentAsync(vm, timeout, cancel) ?? CannotCheck;
 
+    /// <inheritdoc/>
     public Task<ProbeAnswer> RunInGuestAsync(VmName vm, ProbeConfig probe, CancellationToken cancel) =>
-        (_inner as IChecksGuests)?.RunInGuestAsync(vm, probe, cancel) ?? CannotCheck;
+        _checks?.RunInGuestAsync(vm, probe, cancel) ?? CannotCheck;
 
+    /// <inheritdoc/>
     public Task<ProbeAnswer> ReadDisksAsync(VmName vm, VmConfig config, TimeSpan timeout, CancellationToken cancel) =>
-        (_inner as IChecksGuests)?.ReadDisksAsync(vm, config, timeout, cancel) ?? CannotCheck;
+        _checks?.ReadDisksAsync(vm, config, timeout, cancel) ?? CannotCheck;
 
+    /// <inheritdoc/>
     public Task<bool> ResumeAfterIoErrorAsync(VmName vm, CancellationToken cancel) =>
-        _gate.IsOpen && _inner is IChecksGuests checks ? checks.ResumeAfterIoErrorAsync(vm, cancel) : Task.FromResult(false);
+        _gate.IsOpen && _checks is not null ? _checks.ResumeAfterIoErrorAsync(vm, cancel) : Task.FromResult(false);
 
     /// <summary>The driver changes storage only in a start, a stop or a release.</summary>
-    public void Use(IStorageAuthority authority) => (_inner as IUsesStorage)?.Use(authority);
+    public void Use(IStorageAuthority authority) => _storage?.Use(authority);
 
+    /// <inheritdoc/>
     public Task<DiskFacts> LookAtDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
-        (_inner as IUsesStorage)?.LookAtDisksAsync(vm, definition, cancel) ?? Task.FromResult(DiskFacts.None);
+        _storage?.LookAtDisksAsync(vm, definition, cancel) ?? Task.FromResult(DiskFacts.None);
 
+    /// <inheritdoc/>
     public Task ReleaseDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
-        _gate.IsOpen && _inner is IUsesStorage storage ? storage.ReleaseDisksAsync(vm, definition, cancel) : Task.CompletedTask;
+        _gate.IsOpen && _storage is not null ? _storage.ReleaseDisksAsync(vm, definition, cancel) : Task.CompletedTask;
 
+    /// <inheritdoc/>
     public Task<ReplicaCopy?> LookAtReplicaAsync(string resource, CancellationToken cancel) =>
-        (_inner as IUsesStorage)?.LookAtReplicaAsync(resource, cancel) ?? Task.FromResult<ReplicaCopy?>(null);
+        _storage?.LookAtReplicaAsync(resource, cancel) ?? Task.FromResult<ReplicaCopy?>(null);
 
+    /// <inheritdoc/>
     public Task<ReplicationFacts> LookAtReplicationAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
-        (_inner as IReplicatesDisks)?.LookAtReplicationAsync(vm, definition, cancel) ?? Task.FromResult(ReplicationFacts.Shared);
+        _replication?.LookAtReplicationAsync(vm, definition, cancel) ?? Task.FromResult(ReplicationFacts.Shared);
 
+    /// <inheritdoc/>
     public Task<ReplicationAnswer> ReplicateAsync(VmName vm, ReplicationOrder order, CancellationToken cancel) =>
-        _gate.IsOpen && _inner is IReplicatesDisks replicates
-            ? replicates.ReplicateAsync(vm, order, cancel)
+        _gate.IsOpen && _replication is not null
+            ? _replication.ReplicateAsync(vm, order, cancel)
             : Task.FromResult(new ReplicationAnswer(ActionGate.Refusal));
 
+    /// <inheritdoc/>
     public Task<(DeviceVote Vote, bool IsMissing)> LookAtDeviceAsync(CancellationToken cancel) =>
-        (_inner as IHasQuorumDevice)?.LookAtDeviceAsync(cancel) ?? Task.FromResult((DeviceVote.NeverLowered, false));
+        _quorumDevice?.LookAtDeviceAsync(cancel) ?? Task.FromResult((DeviceVote.NeverLowered, false));
 
+    /// <inheritdoc/>
     public Task RestoreVoteAsync(bool isOtherHostRunning, CancellationToken cancel) =>
-        _gate.IsOpen && _inner is IHasQuorumDevice device ? device.RestoreVoteAsync(isOtherHostRunning, cancel) : Task.CompletedTask;
+        _gate.IsOpen && _quorumDevice is not null ? _quorumDevice.RestoreVoteAsync(isOtherHostRunning, cancel) : Task.CompletedTask;
 
-    public string? RunningBackup() => (_inner as IKnowsHostWork)?.RunningBackup();
+    /// <inheritdoc/>
+    public string? RunningBackup() => _work?.RunningBackup();
 
-    public string? WhyStorageNeedsHost() => (_inner as IKnowsHostWork)?.WhyStorageNeedsHost();
+    /// <inheritdoc/>
+    public string? WhyStorageNeedsHost() => _work?.WhyStorageNeedsHost();
 
-    public LiveDisks? DisksOf(VmName vm) => (_inner as IFollowsDisks)?.DisksOf(vm);
+    /// <inheritdoc/>
+    public LiveDisks? DisksOf(VmName vm) => _disks?.DisksOf(vm);
 
+    /// <inheritdoc/>
     public ValueTask DisposeAsync() => _inner.DisposeAsync();
 
     /// <summary>
@@ -146,12 +211,12 @@ internal sealed class GatedHypervisor
     /// </summary>
     private void Tell()
     {
-        if (_inner is not IKnowsVms driver) return;
+        if (_vms is null) return;
         var state = _gate.State;
-        if (state == ActionGateState.Closed) driver.Confirm(false);
-        if (state == ActionGateState.GivingBack) Know(_gate.GivenBack);
-        if (state == ActionGateState.GivingBack) driver.Know(ImmutableDictionary<VmName, VmDefinition>.Empty);
-        else if (_configured is not null) driver.Know(_configured);
-        if (state != ActionGateState.Closed) driver.Confirm(_isCurrent);
+        if (state == ActionGateState.Closed) _vms.Confirm(false);
+        if (state == ActionGateState.GivingBack) _observation?.Know(_gate.GivenBack);
+        if (state == ActionGateState.GivingBack) _vms.Know(ImmutableDictionary<VmName, VmDefinition>.Empty);
+        else if (_configured is not null) _vms.Know(_configured);
+        if (state != ActionGateState.Closed) _vms.Confirm(_isCurrent);
     }
 }

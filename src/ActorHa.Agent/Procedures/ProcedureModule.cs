@@ -17,7 +17,7 @@ internal static class ProcedureModule
         var self = agent.Who.Name;
         var updater = new HostUpdater(self, agent.Settings.UpdateCommand, agent.Keys, LocalMachine.This)
         {
-            Work = agent.Parts.Hypervisor as IKnowsHostWork,
+            Work = agent.Hypervisor,
         };
         var updates = new HostRequestForwarder<UpdateRequest, UpdateStateDto>(
             "update", self, UpdateTimeout, request => BlockingWork.RunAsync(() => updater.Answer(State(), request)));

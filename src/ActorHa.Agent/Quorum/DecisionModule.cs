@@ -25,7 +25,7 @@ public sealed class DecisionModule : IDisposable
     {
         var (parts, actors) = (agent.Parts, agent.Actors.Actors);
         _workers = new WorkerActors(
-            agent.Who, actors, fencing.Plugs, parts.Hypervisor, parts.Probe, heartbeats.Router, heartbeats.Thread, MonotonicClock.System,
+            agent.Who, actors, fencing.Plugs, agent.Hypervisor, parts.Probe, heartbeats.Router, heartbeats.Thread, MonotonicClock.System,
             fencing.Traps, agent.Logs)
         {
             Guests = vms.Guests,
@@ -35,7 +35,7 @@ public sealed class DecisionModule : IDisposable
         var seen = new JournalHeadFile(agent.Settings.StateDir);
         var view = FirstView(agent.Who) with
         {
-            CanMigrate = parts.Hypervisor is IMigratesVms,
+            CanMigrate = agent.Hypervisor is not null,
             Keys = agent.Keys,
             OtherAuthority = new MemberRecords(agent.Settings.StateDir).OtherAuthority,
         };

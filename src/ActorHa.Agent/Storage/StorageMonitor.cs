@@ -31,6 +31,9 @@ public sealed class StorageMonitor(
     private (ClusterState? State, (VmName, Subject)[] Vms) _subjects = (null, []);
     private long _rounds;
 
+    /// <summary>Looks at the replicas of local disks; null = there are none.</summary>
+    public IReplicatesDisks? Replication { get; init; }
+
     /// <summary>Why the last look at a VM's disks has failed, as the end of "… which lacks"; null = it has not.</summary>
     public string? FailureOf(VmName vm) => _failures.TryGetValue(vm, out var why) ? $"storage that answers ({why})" : null;
 
@@ -75,7 +78,7 @@ public sealed class StorageMonitor(
         var facts = await LookAtDisksAsync(vm, definition, cancel);
         if (readModel.Now is { State: var s } && DrbdCopies.IsLeftPrimary(s, self, vm, facts))
             await storage.ReleaseDisksAsync(vm, definition, cancel);
-        if (subject.Replication is null || storage is not IReplicatesDisks replicates) return facts;
+        if (subject.Replication is null || Replication is not { } replicates) return facts;
         return facts with { Replication = await replicates.LookAtReplicationAsync(vm, definition, cancel) };
     }
 

@@ -1,7 +1,6 @@
 using ActorHa.Agent.Modules;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Storage;
-using ActorHa.Ports;
 
 namespace ActorHa.Agent.Vms;
 
@@ -15,20 +14,17 @@ public sealed class VmModule
         Guests = new GuestStateMonitor(self) { HasFailed = vm => agent.ReadModel.Now?.State.Vm(vm).Health?.Failure is not null };
         agent.Alarms.Add(() => Guests.Alarms, AlarmTargets.People | AlarmTargets.Peers);
         Storage = new StorageAuthority(agent.ReadModel, agent.Commands.DecideAsync, () => MonotonicClock.System.Now);
-        if (agent.Parts.Hypervisor is not { } hypervisor) return;
-        StorageMonitor? disks = null;
-        if (hypervisor is IUsesStorage storage)
-        {
-            storage.Use(Storage);
-            disks = new(self, storage, agent.ReadModel, agent.Commands.Tell, TimeProvider.System);
-            agent.Jobs.Add("storage", disks.RunAsync);
-        }
+        if (agent.Hypervisor is not { } hypervisor) return;
 
-        if (hypervisor is IHasQuorumDevice device)
+        hypervisor.Use(Storage);
+        var disks = new StorageMonitor(self, hypervisor, agent.ReadModel, agent.Commands.Tell, TimeProvider.System)
         {
-            QuorumDevice = new(device, () => agent.ReadModel.Now is { } now ? (now.State, now.View) : null, agent.Commands.Tell);
-            agent.Jobs.Add("quorum device", QuorumDevice.RunAsync);
-        }
+            Replication = hypervisor,
+        };
+        agent.Jobs.Add("storage", disks.RunAsync);
+
+        QuorumDevice = new(hypervisor, () => agent.ReadModel.Now is { } now ? (now.State, now.View) : null, agent.Commands.Tell);
+        agent.Jobs.Add("quorum device", QuorumDevice.RunAsync);
 
         var prerequisites = new VmPrerequisiteMonitor(self, hypervisor, agent.ReadModel, agent.Commands.Tell, TimeProvider.System);
         var failover = Failover = new FailoverCheck(self, hypervisor, agent.ReadModel, TimeProvider.System)

@@ -31,7 +31,7 @@ public sealed class MonitorModule
             PausedHere = () => vms.Guests.Paused,
             UnreachedHere = () => Etcd.Unreached,
             DisksHere = () => agent.ReadModel.Now?.View.Storage,
-            CopiedHere = () => (agent.Parts.Hypervisor as IMigratesVms)?.Progress,
+            CopiedHere = () => agent.Hypervisor?.Progress,
         };
         agent.Alarms.Add(() => PeerAlarms.Alarms, Logged);
 

@@ -7,6 +7,7 @@ using ActorHa.Agent.Heartbeats;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Quorum;
 using ActorHa.Agent.Tests.Fencing;
+using ActorHa.Agent.Tests.Observing;
 using ActorHa.Agent.Watching;
 using ActorHa.Core;
 using ActorHa.Core.Wire;
@@ -156,8 +157,9 @@ public sealed class WorkerActorsTests
             Beats.Start([new HeartbeatPeer(Peer, Beats.Local)]);
             var who = new MemberIdentity(Self, "pony", true, boot, run, [], "", "0");
             var traps = new ChassisTraps(TimeProvider.System, NullLogger.Instance);
+            var driver = hypervisor is null ? null : OpenGate.For(hypervisor);
             WorkerActors = new WorkerActors(
-                who, _stage.Sys, _bench, hypervisor, new Deaf(), hub, Beats, clock, traps, logs ?? NullLoggerFactory.Instance);
+                who, _stage.Sys, _bench, driver, new Deaf(), hub, Beats, clock, traps, logs ?? NullLoggerFactory.Instance);
             Mind = _stage.CreateTestProbe("quorum");
             WorkerActors.Begin(Mind, [Peer]);
         }

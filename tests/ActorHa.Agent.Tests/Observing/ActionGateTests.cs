@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using ActorHa.Agent.Composition;
 using ActorHa.Agent.Observing;
 using ActorHa.Agent.Tests.Fencing;
+using ActorHa.Agent.Vms;
 using ActorHa.Core;
 using ActorHa.Ports;
 
@@ -68,9 +69,10 @@ public sealed class ActionGateTests : IDisposable
     [Fact]
     public void A_driver_may_take_vms_only_when_protected_and_is_told_that_it_has_none_while_it_gives_them_back()
     {
-        var hypervisor = (IKnowsVms)_parts.Hypervisor!;
+        var hypervisor = (GatedHypervisor)_parts.Hypervisor!;
         _gate.Follow(Self, Observing);
-        hypervisor.Know(new Dictionary<VmName, VmDefinition> { [Mail] = new("libvirt", "") });
+        var managed = new Dictionary<VmName, VmDefinition> { [Mail] = new("libvirt", "") };
+        hypervisor.Update(HypervisorUpdate.Of(Observing, Self) with { Managed = managed });
         hypervisor.Confirm(true);
         Assert.Empty(_drivers.Confirmed);
         _gate.Follow(Self, Protected);
@@ -80,6 +82,14 @@ public sealed class ActionGateTests : IDisposable
         _gate.Follow(Self, Observing);
         Assert.Equal([0], _drivers.Confirmed.Distinct());
         Assert.Equal(1, _drivers.Known);
+    }
+
+    [Fact]
+    public void A_driver_learns_of_released_vms_before_they_are_missing_from_the_managed_ones()
+    {
+        _gate.Follow(Self, Protected);
+        ((GatedHypervisor)_parts.Hypervisor!).Update(HypervisorUpdate.Of(Protected, Self));
+        Assert.Equal(["hosts", "given back", "managed", "places"], _drivers.Calls);
     }
 
     [Fact]
@@ -111,7 +121,9 @@ public sealed class ActionGateTests : IDisposable
         return _drivers.Calls;
     }
 
-    private sealed class Drivers : IHypervisor, IKnowsVms, IDescribesVms, IHasQuorumDevice, IFenceDevice, IWatchdogDevice
+    private sealed class Drivers
+        : IHypervisor, IKnowsVms, IKnowsHosts, IObservesVms, IFollowsOperations, IDescribesVms, IHasQuorumDevice,
+            IFenceDevice, IWatchdogDevice
     {
         private bool _isCurrent;
 
@@ -130,9 +142,28 @@ public sealed class ActionGateTests : IDisposable
 
         public void Know(IReadOnlyDictionary<VmName, VmDefinition> managed)
         {
+            Calls.Add("managed");
             Known = managed.Count;
             Confirm(_isCurrent);
         }
+
+        public void Know(IReadOnlyDictionary<MemberName, bool> hosts) => Calls.Add("hosts");
+
+        public void Know(IReadOnlyDictionary<VmName, GivenBackVm> givenBack) => Calls.Add("given back");
+
+        public void Know(IReadOnlyDictionary<VmName, VmPlace> places) => Calls.Add("places");
+
+        public Task<IReadOnlyList<VmDescription>> InspectAsync(CancellationToken cancel) =>
+            Task.FromResult<IReadOnlyList<VmDescription>>([]);
+
+        public Task<IReadOnlyList<string>> GiveBackAsync(IReadOnlyList<VmName> autostart, CancellationToken cancel) =>
+            throw new NotSupportedException();
+
+        public bool HadAutostart(VmName vm) => false;
+
+        public Task<HostSearch> SearchAsync(CancellationToken cancel) => throw new NotSupportedException();
+
+        public RequestStart Identify(VmName vm, HookCall hook) => throw new NotSupportedException();
 
         public void Confirm(bool isCurrent)
         {

@@ -22,10 +22,13 @@ public sealed class GuestListTests : IAsyncLifetime
     private static readonly ClusterState Observing = ClusterState.Empty with { ConfigNumber = 1, Observation = new(1) };
 
     private readonly ActionGate _gate = new();
-    private readonly IHypervisor _gated;
+    private readonly GatedHypervisor _gated;
 
-    public GuestListTests() =>
-        _gated = _gate.Guard(new AgentDrivers(null!, null!, null!, null!, new Driver(), null!, [], () => default)).Hypervisor!;
+    public GuestListTests()
+    {
+        var drivers = new AgentDrivers(null!, null!, null!, null!, new Driver(), null!, [], () => default);
+        _gated = (GatedHypervisor)_gate.Guard(drivers).Hypervisor!;
+    }
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -49,13 +52,13 @@ public sealed class GuestListTests : IAsyncLifetime
     public async Task While_vms_are_given_back_they_are_not_listed_as_unmanaged()
     {
         _gate.Follow(Self, Observing with { Observation = new(2) { WasProtected = true, GivingBack = [Self] } });
-        Assert.Null((await ((IFollowsOperations)_gated).SearchAsync(CancellationToken.None)).Guests);
+        Assert.Null((await _gated.SearchAsync(CancellationToken.None)).Guests);
     }
 
     [Fact]
     public async Task The_hook_lets_another_guest_start_without_a_decision()
     {
-        var requests = new HookRequestHandler((IFollowsOperations)_gated, _ => throw new NotSupportedException(), TimeProvider.System);
+        var requests = new HookRequestHandler(_gated, _ => throw new NotSupportedException(), TimeProvider.System);
         Assert.True((await requests.AnswerAsync(new HookRequestCommand(Mail.Value, new HookCall("proxmox", "start", 1, "")))).Accepted);
     }
 

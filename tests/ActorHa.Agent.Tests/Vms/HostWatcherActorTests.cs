@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using ActorHa.Agent.Actors;
+using ActorHa.Agent.Tests.Observing;
 using ActorHa.Agent.Vms;
 using ActorHa.Core;
 using ActorHa.Ports;
@@ -22,7 +23,7 @@ public sealed class HostWatcherActorTests
         using var stage = new ActorTestBed(time);
         var quorum = stage.CreateTestProbe("quorum");
         var supervisor = stage.CreateTestProbe("supervisor");
-        var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
+        var watcher = stage.Start(Props.Create(() => new HostWatcherActor(OpenGate.For(hypervisor), quorum, new ListLogger())), "host");
         watcher.Tell(new SubscribeVmSupervisor(Mail, supervisor));
         await Searched(hypervisor, 1);
 
@@ -54,7 +55,7 @@ public sealed class HostWatcherActorTests
         await using var hypervisor = new Stuck();
         using var stage = new ActorTestBed(time);
         var quorum = stage.CreateTestProbe("quorum");
-        var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
+        var watcher = stage.Start(Props.Create(() => new HostWatcherActor(OpenGate.For(hypervisor), quorum, new ListLogger())), "host");
         watcher.Tell(new SubscribeVmSupervisor(Mail, stage.CreateTestProbe("supervisor")));
         await Searched(hypervisor, 1);
 
@@ -71,7 +72,7 @@ public sealed class HostWatcherActorTests
         await using var hypervisor = new Stuck();
         using var stage = new ActorTestBed(new FakeTimeProvider());
         var (quorum, supervisor) = (stage.CreateTestProbe("quorum"), stage.CreateTestProbe("supervisor"));
-        var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
+        var watcher = stage.Start(Props.Create(() => new HostWatcherActor(OpenGate.For(hypervisor), quorum, new ListLogger())), "host");
         watcher.Tell(new SubscribeVmSupervisor(Mail, supervisor));
         await Searched(hypervisor, 1);
 
@@ -84,8 +85,8 @@ public sealed class HostWatcherActorTests
     private static async Task Searched(Stuck hypervisor, int times) =>
         await Eventually.True(() => hypervisor.Searches == times, $"search {times}");
 
-    /// <summary>Its searches end when the test says so, its VMs never.</summary>
-    private sealed class Stuck : IHypervisor
+    /// <summary>Its searches end when the test says so, its VMs never. Its configuration cannot be read.</summary>
+    private sealed class Stuck : IHypervisor, IDescribesVms
     {
         private readonly Channel<VmNotice> _notices = Channel.CreateUnbounded<VmNotice>();
         private int _searches;
@@ -103,6 +104,8 @@ public sealed class HostWatcherActorTests
             Interlocked.Increment(ref _searches);
             return Found.Task;
         }
+
+        public Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) => throw new IOException("stuck");
 
         public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel) => throw new NotSupportedException();
 

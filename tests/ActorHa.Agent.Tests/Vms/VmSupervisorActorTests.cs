@@ -1,4 +1,5 @@
 using ActorHa.Agent.Actors;
+using ActorHa.Agent.Tests.Observing;
 using ActorHa.Agent.Vms;
 using ActorHa.Core;
 using ActorHa.TestKit;
@@ -59,7 +60,8 @@ public sealed class VmSupervisorActorTests : IDisposable
     private async Task<IActorRef> StartAsync(bool isRecordedAsRunning)
     {
         var lifecycle = new VmLifecycle(default, TimeSpan.FromSeconds(1)) { MayBeRecordedAsRunning = () => isRecordedAsRunning };
-        var props = Props.Create(() => new VmSupervisorActor(Mail, lifecycle, null!, _searcher, _quorum, _ => "", new ListLogger()));
+        var driver = OpenGate.For(null!);
+        var props = Props.Create(() => new VmSupervisorActor(Mail, lifecycle, driver, _searcher, _quorum, _ => "", new ListLogger()));
         var supervisor = _stage.Start(props, "vm");
         await _searcher.NextAsync<SubscribeVmSupervisor>();
         return supervisor;
