@@ -34,6 +34,7 @@ public sealed class FencerActor(
     private readonly HostFencer _fencer = new(started, () => plugs.AreUsed && host != plugs.Self ? plugs.Fingerprint(host) ?? "" : null);
     private IActorRef _watcher = ActorRefs.Nobody;
     private ICancelable? _nextCheck;
+    private bool _hasReportedCheck;
 
     private TimeSpan Timeout => _fencer.Timers.DevicePatience;
 
@@ -55,12 +56,24 @@ public sealed class FencerActor(
                 break;
             case FenceExecutorInput { Message: ProtectionChecked result }:
                 quorum.Tell(new ProtectionReported(host, result.Protection));
+                _hasReportedCheck = true;
                 Feed(result);
                 break;
             case FenceExecutorInput input:
                 Feed(input.Message);
                 break;
+            case FenceTargetRemoved:
+                OnRemoved();
+                break;
         }
+    }
+
+    private void OnRemoved()
+    {
+        // The decision loop keeps the last check. One that has passed must not arm fencing for a later host with the same name and plugs.
+        var withdrawal = new Protection(false, false, "", "no fence device is configured", Now);
+        if (_hasReportedCheck) quorum.Tell(new ProtectionReported(host, withdrawal));
+        Stop();
     }
 
     private void Feed(FenceMessage message)

@@ -10,9 +10,8 @@ namespace ActorHa.Agent.Actors;
 /// <summary>
 /// Scans this host for VM processes every few seconds, and distributes the hypervisor's events.
 /// <list type="bullet">
-/// <item>Receives: <see cref="SubscribeVmSupervisor"/> and <see cref="ScanVmsNow"/> from the VM supervisors,
-/// <see cref="KillAllVmProcesses"/>
-/// from the decision loop, the hypervisor's answers and events, and timers.</item>
+/// <item>Receives: <see cref="SubscribeVmSupervisor"/>, <see cref="ScanVmsNow"/> and <see cref="VmSupervisorStopped"/> from the VM
+/// supervisors, <see cref="KillAllVmProcesses"/> from the decision loop, the hypervisor's answers and events, and timers.</item>
 /// <item>Feeds: no state machine of its own. Its findings reach each <see cref="VmLifecycle"/> through that VM's supervisor.</item>
 /// <item>Sends: <see cref="VmScanned"/>, <see cref="VmScanFailed"/>, <see cref="VmEnded"/> and <see cref="VmTick"/> to the supervisors, and
 /// <see cref="HostHealthReported"/>, <see cref="GuestsListed"/> and <see cref="VmsDescribed"/> to the decision loop.</item>
@@ -29,7 +28,12 @@ public sealed class HostWatcherActor(
     /// </summary>
     private static readonly TimeSpan ScanTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>The newest supervisor of each VM. A removed VM stays listed, because the order to kill all VMs includes it.</summary>
     private readonly Dictionary<VmName, IActorRef> _supervisors = [];
+
+    /// <summary>The VMs whose newest supervisor has stopped.</summary>
+    private readonly Dictionary<VmName, VmSupervisorHandle> _stopped = [];
+
     private readonly SingleFlight _scan = new();
     private ICancelable? _scanDeadline;
     private bool _isDescribing;
@@ -67,6 +71,9 @@ public sealed class HostWatcherActor(
             case SubscribeVmSupervisor subscription:
                 OnSubscription(subscription);
                 break;
+            case VmSupervisorStopped stopped:
+                OnSupervisorStopped(stopped);
+                break;
             case VmScanCompleted scan:
                 OnScanned(scan);
                 break;
@@ -101,8 +108,22 @@ public sealed class HostWatcherActor(
     private void OnSubscription(SubscribeVmSupervisor subscription)
     {
         _supervisors[subscription.Vm] = subscription.Supervisor;
+        _stopped.Remove(subscription.Vm);
         BeginScan();
     }
+
+    private void OnSupervisorStopped(VmSupervisorStopped stopped)
+    {
+        var hasSuccessor = !stopped.Supervisor.Equals(_supervisors.GetValueOrDefault(stopped.Vm));
+        if (hasSuccessor) return;
+        _stopped[stopped.Vm] = stopped.Handle;
+
+        // The last scan's result may have been in its mailbox.
+        BeginScan();
+    }
+
+    /// <summary>Starts the supervisor again if it has stopped. Null for a VM that never had one.</summary>
+    private IActorRef? SupervisorOf(VmName vm) => _stopped.GetValueOrDefault(vm)?.GetOrStart() ?? _supervisors.GetValueOrDefault(vm);
 
     private void OnScanned(VmScanCompleted scan)
     {
@@ -138,7 +159,7 @@ public sealed class HostWatcherActor(
     private void OnEvent(VmNotice notice)
     {
         AwaitNextEvent();
-        var supervisor = _supervisors.GetValueOrDefault(notice.Vm);
+        var supervisor = SupervisorOf(notice.Vm);
         if (notice.Kind == VmNoticeKind.DisksChanged)
         {
             // Any message makes the supervisor read the disks. Nothing is logged here, because the journal entry describes the change.
@@ -189,11 +210,13 @@ public sealed class HostWatcherActor(
     private void TellSupervisors(VmScanCompleted scan)
     {
         var processes = scan.Vms.ToLookup(process => process.Vm);
-        foreach (var (vm, supervisor) in _supervisors)
+        foreach (var vm in _supervisors.Keys)
         {
             var process = processes[vm].FirstOrDefault();
             var activity = scan.Activities.GetValueOrDefault(vm, VmActivity.None);
-            supervisor.Tell(new VmScanned(process?.Pid, process?.Epoch, scan.Asked) { Activity = activity });
+            var isNothingFound = process is null && activity == VmActivity.None;
+            if (isNothingFound && _stopped.ContainsKey(vm)) continue;
+            SupervisorOf(vm)?.Tell(new VmScanned(process?.Pid, process?.Epoch, scan.Asked) { Activity = activity });
         }
     }
 
@@ -243,7 +266,7 @@ public sealed class HostWatcherActor(
     {
         VmSupervisorLog.NotAnswering(log, why);
         quorum.Tell(new HostHealthReported(false, why));
-        foreach (var supervisor in _supervisors.Values) supervisor.Tell(new VmScanFailed(why));
+        foreach (var vm in _supervisors.Keys) SupervisorOf(vm)?.Tell(new VmScanFailed(why));
     }
 
     private void AwaitNextEvent() => Pipe(

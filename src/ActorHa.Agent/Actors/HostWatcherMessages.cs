@@ -17,6 +17,9 @@ public sealed record VmScanTick : HostWatcherMessage;
 /// <summary>A supervisor subscribes to the scans and events of its VM.</summary>
 public sealed record SubscribeVmSupervisor(VmName Vm, IActorRef Supervisor) : HostWatcherMessage;
 
+/// <summary>A removed VM's supervisor has stopped. The handle starts another one if there is news of that VM.</summary>
+public sealed record VmSupervisorStopped(VmName Vm, IActorRef Supervisor, VmSupervisorHandle Handle) : HostWatcherMessage;
+
 /// <summary>A scan has found these VM processes.</summary>
 public sealed record VmScanCompleted(IReadOnlyList<FoundVm> Vms, Instant Asked) : HostWatcherMessage
 {

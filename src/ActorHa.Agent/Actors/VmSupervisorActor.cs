@@ -13,12 +13,14 @@ namespace ActorHa.Agent.Actors;
 /// <see cref="VmEnded"/> from the host watcher, the hypervisor's answers, and timers.</item>
 /// <item>Feeds: <see cref="VmLifecycle"/>.</item>
 /// <item>Sends: starts, stops, migration steps and replication steps to the hypervisor, <see cref="VmStatusReported"/> to the decision
-/// loop, and <see cref="SubscribeVmSupervisor"/> and <see cref="ScanVmsNow"/> to the host watcher.</item>
+/// loop, and <see cref="SubscribeVmSupervisor"/>, <see cref="ScanVmsNow"/> and <see cref="VmSupervisorStopped"/> to the host
+/// watcher.</item>
 /// </list>
 /// </summary>
 public sealed class VmSupervisorActor(
     VmName vm,
     VmLifecycle lifecycle,
+    VmSupervisorHandle handle,
     GatedHypervisor hypervisor,
     IActorRef hostWatcher,
     IActorRef quorum,
@@ -27,6 +29,8 @@ public sealed class VmSupervisorActor(
 {
     /// <summary>The status that was logged last.</summary>
     private (VmCondition Condition, string Detail, int Pid)? _logged;
+
+    private VmOrdered? _lastOrder;
 
     /// <inheritdoc/>
     protected override void PreStart()
@@ -43,7 +47,19 @@ public sealed class VmSupervisorActor(
     {
         var now = Now;
         var disks = hypervisor.DisksOf(vm);
-        foreach (var effect in lifecycle.Receive(message, now, disks))
+        var effects = lifecycle.Receive(message, now, disks);
+        Execute(effects);
+
+        if (message is VmOrdered ordered) _lastOrder = ordered;
+        var hasNothingToDo = message is VmScanned && effects.Count == 0 && lifecycle.IsAtRest;
+        if (!hasNothingToDo || !handle.TryRelease(_lastOrder)) return;
+        hostWatcher.Tell(new VmSupervisorStopped(vm, Self, handle));
+        Stop();
+    }
+
+    private void Execute(IReadOnlyList<VmEffect> effects)
+    {
+        foreach (var effect in effects)
         {
             switch (effect)
             {

@@ -14,7 +14,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Actors;
 
 /// <summary>
-/// Creates the watchers, fencers and VM supervisors as the configuration requires, and routes to them. It is not an actor itself.
+/// Starts and stops the fencers and VM supervisors as the state requires, and routes to them. It is not an actor itself. The node watchers
+/// last as long as the agent, because their peers come from the member's own file, which is read only at the start.
 /// <list type="bullet">
 /// <item>Receives: the committed state and its orders, as calls from <see cref="QuorumActor"/>, one at a time.</item>
 /// <item>Feeds: no state machine.</item>
@@ -40,7 +41,8 @@ public sealed class WorkerActors(
     // Node watchers look their fencers up from other threads, because a later configuration can add a fencer.
     private readonly ConcurrentDictionary<MemberName, IActorRef> _fencers = [];
     private readonly ConcurrentDictionary<MemberName, PeerView> _newestViews = [];
-    private readonly Dictionary<VmName, IActorRef> _supervisors = [];
+    private readonly Dictionary<VmName, VmSupervisorHandle> _supervisors = [];
+    private readonly ConcurrentDictionary<string, int> _startsByName = [];
     private ImmutableArray<MemberName> _peers = [];
     private IActorRef? _quorum;
     private IActorRef? _hostWatcher;
@@ -88,6 +90,8 @@ public sealed class WorkerActors(
         _state = state;
         foreach (var unused in plugs.UpdateState(state)) _ = unused.DisposeAsync().AsTask();
 
+        StopFencersOfRemovedHosts(state);
+
         // New actors are created first, so that they get this state too.
         AddFencers(state);
         if (_watchers.Count == 0 && state.ConfigNumber > 0) AddNodeWatchers(state);
@@ -97,7 +101,7 @@ public sealed class WorkerActors(
         if (hypervisor is null || _hostWatcher is null) return;
         // The driver must know a VM before its supervisor asks for a scan.
         hypervisor.Update(HypervisorUpdate.Of(state, who.Name));
-        AddSupervisors(state, hypervisor, _hostWatcher);
+        UpdateSupervisors(state, hypervisor, _hostWatcher);
     }
 
     /// <summary>Has every fencer check its device now. Any thread may call it.</summary>
@@ -126,7 +130,7 @@ public sealed class WorkerActors(
             KillAllVms(orders);
             return;
         }
-        foreach (var (vm, order) in orders.Vms) _supervisors.GetValueOrDefault(vm)?.Tell(new VmOrdered(order));
+        foreach (var (vm, order) in orders.Vms) _supervisors.GetValueOrDefault(vm)?.Send(order);
     }
 
     /// <inheritdoc/>
@@ -141,7 +145,7 @@ public sealed class WorkerActors(
     private void KillAllVms(Orders orders)
     {
         // Withdraw all orders first. Otherwise a start that waits for a silent hypervisor would run as soon as that answers.
-        foreach (var supervisor in _supervisors.Values) supervisor.Tell(new VmOrdered(VmOrder.Watch(Epoch.None)));
+        foreach (var supervisor in _supervisors.Values) supervisor.Send(VmOrder.Watch(Epoch.None));
         _hostWatcher?.Tell(new KillAllVmProcesses { Spared = orders.Spared });
     }
 
@@ -154,10 +158,25 @@ public sealed class WorkerActors(
         }
     }
 
-    private void AddSupervisors(ClusterState state, GatedHypervisor driver, IActorRef hostWatcher)
+    private void StopFencersOfRemovedHosts(ClusterState state)
+    {
+        foreach (var (host, fencer) in _fencers)
+        {
+            if (state.Config.Hosts.ContainsKey(host)) continue;
+
+            // Only the fencer knows what has become of a command that it has sent.
+            var isSettled = state.Host(host) is { Request: null, PowerOn: null, OpenSwitches.IsEmpty: true };
+            if (!isSettled) continue;
+            _fencers.TryRemove(host, out _);
+            fencer.Tell(new FenceTargetRemoved());
+        }
+    }
+
+    private void UpdateSupervisors(ClusterState state, GatedHypervisor driver, IActorRef hostWatcher)
     {
         foreach (var vm in state.Vms.Keys.Where(vm => !_supervisors.ContainsKey(vm)))
-            _supervisors[vm] = StartSupervisor(vm, state.Config.Timers, driver, hostWatcher);
+            _supervisors[vm] = NewSupervisor(vm, state.Config.Timers, driver, hostWatcher);
+        foreach (var (vm, supervisor) in _supervisors) supervisor.Update(state.Vms.ContainsKey(vm));
     }
 
     private void UpdateFailureDetection(ClusterState state)
@@ -183,15 +202,22 @@ public sealed class WorkerActors(
         var started = clock.Now;
         Func<PeerView?> newest = () => _newestViews.GetValueOrDefault(host);
         var log = logs.CreateLogger("fencer");
-        return actors.ActorOf(Props.Create(() => new FencerActor(host, started, plugs, Quorum, log, newest)), $"fencer-{host}");
+        return Start(Props.Create(() => new FencerActor(host, started, plugs, Quorum, log, newest)), $"fencer-{host}");
     }
 
-    private IActorRef StartSupervisor(VmName vm, Timers timers, GatedHypervisor driver, IActorRef hostWatcher)
+    private VmSupervisorHandle NewSupervisor(VmName vm, Timers timers, GatedHypervisor driver, IActorRef hostWatcher)
     {
         var lifecycle = new VmLifecycle(clock.Now, timers.RetryFirst) { MayBeRecordedAsRunning = () => MayBeRecordedAsRunning(vm) };
         var log = logs.CreateLogger("vm");
-        var props = Props.Create(() => new VmSupervisorActor(vm, lifecycle, driver, hostWatcher, Quorum, WhyStarted, log));
-        return actors.ActorOf(props, $"vm-{vm}");
+        return new(handle => Start(
+            Props.Create(() => new VmSupervisorActor(vm, lifecycle, handle, driver, hostWatcher, Quorum, WhyStarted, log)), $"vm-{vm}"));
+    }
+
+    /// <summary>A successor gets a number, because Akka frees a name only some time after its actor has stopped.</summary>
+    private IActorRef Start(Props props, string name)
+    {
+        var number = _startsByName.AddOrUpdate(name, 1, (_, starts) => starts + 1);
+        return actors.ActorOf(props, number == 1 ? name : $"{name}:{number}");
     }
 
     private bool MayBeRecordedAsRunning(VmName vm) => !_hasBeenCurrent || Presence.IsActiveOn(_state, vm, who.Name);

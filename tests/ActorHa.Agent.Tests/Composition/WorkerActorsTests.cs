@@ -25,6 +25,8 @@ public sealed class WorkerActorsTests
 {
     private static readonly MemberName Self = new("rainbowdash"), Peer = new("applejack");
     private static readonly VmName Mail = new("mail");
+    private static readonly ClusterState Site = PowerOnly.Site(Peer, "192.0.2.7");
+    private static readonly ClusterState WithoutPeer = Site with { ConfigNumber = 2, Config = ClusterConfig.None };
 
     [Fact]
     public async Task Heartbeats_follow_the_current_configuration()
@@ -112,6 +114,70 @@ public sealed class WorkerActorsTests
         Assert.Equal($"vm-{Mail}", (await Eventually.Done(stage.Escalated)).Actor);
     }
 
+    [Fact]
+    public async Task A_vm_that_is_added_again_is_started_by_a_new_supervisor()
+    {
+        var hypervisor = new Searched();
+        await using var stage = new CrewStage(new PowerOnly(), hypervisor: hypervisor);
+        await stage.AddAndRemoveMailAsync();
+        stage.WorkerActors.UpdateState(Site.With(Mail, v => v));
+        stage.WorkerActors.Dispatch(
+            Orders.Nothing with { Vms = Orders.Nothing.Vms.Add(Mail, new VmOrder(VmMode.Start, new Epoch(5), 7, "", TimeSpan.Zero)) });
+        await stage.HearAsync(m => m is VmStatusReported { Seen.Condition: VmCondition.StartFailed });
+        Assert.Equal((1, 1), (hypervisor.Starts, stage.Count("vm-")));
+    }
+
+    [Fact]
+    public async Task A_process_of_a_removed_vm_is_reported_although_its_supervisor_has_stopped()
+    {
+        var hypervisor = new Searched();
+        await using var stage = new CrewStage(new PowerOnly(), hypervisor: hypervisor);
+        await stage.AddAndRemoveMailAsync();
+        hypervisor.Found = [new FoundVm(Mail, new Epoch(3), 77)];
+        stage.Scan();
+        await stage.HearAsync(m => m is VmStatusReported { Seen: { Condition: VmCondition.Running, Pid: 77 } });
+        hypervisor.Found = [];
+        await stage.SupervisorStopsAsync();
+    }
+
+    [Fact]
+    public async Task An_order_to_kill_all_vms_includes_one_whose_supervisor_has_stopped()
+    {
+        var hypervisor = new Searched();
+        await using var stage = new CrewStage(new PowerOnly(), hypervisor: hypervisor);
+        await stage.AddAndRemoveMailAsync();
+        stage.WorkerActors.Dispatch(Orders.Nothing with { KillAll = true });
+        Assert.Equal(Mail, await Eventually.Done(hypervisor.Stopped.Task));
+    }
+
+    [Fact]
+    public async Task A_removed_hosts_fencer_withdraws_its_check_and_stops_and_a_new_host_of_that_name_gets_another()
+    {
+        await using var stage = new CrewStage(new PowerOnly());
+        stage.WorkerActors.UpdateState(Site);
+        await stage.HearAsync(m => m is ProtectionReported { Protection.Ready: true });
+        stage.WorkerActors.UpdateState(WithoutPeer);
+        await stage.HearAsync(m => m is ProtectionReported { Protection: { Ready: false, Fingerprint: "" } });
+        await Eventually.True(() => stage.Count("fencer-") == 0, "the fencer stops");
+        stage.WorkerActors.UpdateState(Site with { ConfigNumber = 3 });
+        await stage.HearAsync(m => m is ProtectionReported { Protection.Ready: true });
+    }
+
+    [Fact]
+    public async Task A_removed_hosts_fencer_stays_until_its_power_off_is_settled()
+    {
+        await using var stage = new CrewStage(new PowerOnly { Off = () => new SwitchAnswer(SwitchResult.Answered, "") });
+        var order = new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false);
+        stage.WorkerActors.UpdateState(Site);
+        stage.WorkerActors.Dispatch(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(Peer, order) });
+        stage.WorkerActors.UpdateState(WithoutPeer.With(Peer, h => h with { OpenSwitches = [7] }));
+        stage.WorkerActors.Dispatch(Orders.Nothing);
+        await stage.HearAsync(m => m is FenceProgressReported { Report.Outcome: FencerOutcome.StoodDown or FencerOutcome.LevelFailed });
+        Assert.Equal(1, stage.Count("fencer-"));
+        stage.WorkerActors.UpdateState(WithoutPeer);
+        await Eventually.True(() => stage.Count("fencer-") == 0, "the fencer stops");
+    }
+
     /// <summary>A log that fails whoever writes into it.</summary>
     private sealed class Broken(string category, int times = int.MaxValue) : ILoggerFactory, ILogger
     {
@@ -172,6 +238,31 @@ public sealed class WorkerActorsTests
 
         public WorkerActors WorkerActors { get; }
 
+        /// <summary>The number of running actors whose names begin like this.</summary>
+        public int Count(string prefix) => _stage.Mind.Mailboxes.Count(m => m.Actor.StartsWith(prefix, StringComparison.Ordinal));
+
+        public void Scan() => _stage.Sys.ActorSelection("/user/host").Tell(new ScanVmsNow());
+
+        public async Task AddAndRemoveMailAsync()
+        {
+            WorkerActors.UpdateState(Site.With(Mail, v => v));
+            await HearAsync(m => m is VmStatusReported { Seen.Condition: VmCondition.Absent });
+            Assert.Equal(1, Count("vm-"));
+            WorkerActors.UpdateState(Site);
+            await SupervisorStopsAsync();
+        }
+
+        public async Task SupervisorStopsAsync()
+        {
+            await Eventually.True(HasStopped, "the supervisor stops");
+
+            bool HasStopped()
+            {
+                Scan();
+                return Count("vm-") == 0;
+            }
+        }
+
         /// <summary>Waits for a message, and skips all others.</summary>
         public async Task HearAsync(Func<QuorumMessage, bool> wanted)
         {
@@ -193,19 +284,23 @@ public sealed class WorkerActorsTests
         public Task<bool> AnswersAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel) => Task.FromResult(false);
     }
 
-    /// <summary>No VM runs, and none comes up.</summary>
+    /// <summary>Its scans find what the test says, and every start fails.</summary>
     private sealed class Searched : IHypervisor
     {
         private int _starts;
 
         public volatile bool Silent;
 
+        public volatile IReadOnlyList<FoundVm> Found = [];
+
+        public TaskCompletionSource<VmName> Stopped { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
         public int Starts => Volatile.Read(ref _starts);
 
         public ChannelReader<VmNotice> Notices { get; } = Channel.CreateUnbounded<VmNotice>().Reader;
 
         public Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel) =>
-            Silent ? throw new IOException("silent") : Task.FromResult<IReadOnlyList<FoundVm>>([]);
+            Silent ? throw new IOException("silent") : Task.FromResult(Found);
 
         public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel)
         {
@@ -213,8 +308,11 @@ public sealed class WorkerActorsTests
             return Task.FromResult(new StartAnswer(order.Vm, order.Epoch, false, 0, "no"));
         }
 
-        public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) =>
-            Task.FromResult(new StopAnswer(vm, true, ""));
+        public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel)
+        {
+            Stopped.TrySetResult(vm);
+            return Task.FromResult(new StopAnswer(vm, true, ""));
+        }
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }

@@ -8,7 +8,7 @@ using Akka.TestKit;
 
 namespace ActorHa.Agent.Tests.Vms;
 
-/// <summary>What a supervisor reports when its hypervisor does not say how the VM's last process ended.</summary>
+/// <summary>What a supervisor reports when its hypervisor does not say how the VM's last process ended, and when it stops.</summary>
 public sealed class VmSupervisorActorTests : IDisposable
 {
     private static readonly VmName Mail = new("mail");
@@ -19,6 +19,7 @@ public sealed class VmSupervisorActorTests : IDisposable
     private readonly ActorTestBed _stage;
     private readonly TestProbe _searcher;
     private readonly TestProbe _quorum;
+    private VmSupervisorHandle _handle = null!;
 
     public VmSupervisorActorTests()
     {
@@ -57,12 +58,61 @@ public sealed class VmSupervisorActorTests : IDisposable
         Assert.Equal(VmCondition.Running, (await ReportAsync(supervisor, 77, Incomplete)).Condition);
     }
 
+    [Theory]
+    [InlineData(false, null, false, true)]
+    [InlineData(true, null, false, false)]
+    [InlineData(false, 77, false, false)]
+    [InlineData(false, null, true, false)]
+    public async Task Only_the_supervisor_of_a_removed_vm_without_a_process_or_task_stops(bool isInState, int? pid, bool isBusy, bool stops)
+    {
+        var supervisor = await StartAsync(isRecordedAsRunning: false);
+        _handle.Update(isInState);
+        var activity = VmActivity.None with { IsBusy = isBusy };
+        await ReportAsync(supervisor, pid, activity);
+        supervisor.Tell(new VmScanned(pid, null, Later) { Activity = activity });
+        await _stage.SettledAsync();
+        Assert.Equal(stops, _searcher.Told().OfType<VmSupervisorStopped>().Any());
+    }
+
+    [Fact]
+    public async Task A_supervisor_with_an_unread_order_may_not_stop()
+    {
+        var supervisor = _stage.CreateTestProbe("supervisor");
+        var handle = new VmSupervisorHandle(_ => supervisor.Ref);
+        handle.Send(VmOrder.Watch(Epoch.None));
+        handle.Update(isInState: false);
+        Assert.False(handle.TryRelease(null));
+        Assert.True(handle.TryRelease(await supervisor.NextAsync<VmOrdered>()));
+    }
+
+    [Fact]
+    public void A_vm_is_not_at_rest_while_an_answer_or_a_poll_is_awaited()
+    {
+        var watch = VmOrder.Watch(Epoch.None);
+        Assert.True(IsAtRestAfter(watch));
+        Assert.False(IsAtRestAfter(watch with { IsPolled = true }));
+        Assert.False(IsAtRestAfter(new(VmMode.Start, new Epoch(5), 7, "", TimeSpan.Zero)));
+        Assert.False(IsAtRestAfter(watch with { Replication = new(7, null!, "proxmox", "101") }));
+        Assert.False(IsAtRestAfter(watch with { Migration = new(7, MigrationStep.Receive, new MemberName("pve1")) }));
+
+        bool IsAtRestAfter(VmOrder order)
+        {
+            var lifecycle = new VmLifecycle(default, TimeSpan.FromSeconds(1));
+            var nothing = new VmScanned(null, null, Later);
+            VmMessage[] messages = [nothing, new VmOrdered(order), new VmOrdered(watch), nothing];
+            foreach (var message in messages) lifecycle.Receive(message, default);
+            return lifecycle.IsAtRest;
+        }
+    }
+
     private async Task<IActorRef> StartAsync(bool isRecordedAsRunning)
     {
         var lifecycle = new VmLifecycle(default, TimeSpan.FromSeconds(1)) { MayBeRecordedAsRunning = () => isRecordedAsRunning };
         var driver = OpenGate.For(null!);
-        var props = Props.Create(() => new VmSupervisorActor(Mail, lifecycle, driver, _searcher, _quorum, _ => "", new ListLogger()));
-        var supervisor = _stage.Start(props, "vm");
+        var log = new ListLogger();
+        _handle = new(handle => _stage.Start(
+            Props.Create(() => new VmSupervisorActor(Mail, lifecycle, handle, driver, _searcher, _quorum, _ => "", log)), "vm"));
+        var supervisor = _handle.GetOrStart();
         await _searcher.NextAsync<SubscribeVmSupervisor>();
         return supervisor;
     }

@@ -61,7 +61,7 @@ public sealed class LocalActorSystem : IAsyncDisposable
     public Task<FatalActorFailure> Escalated => _runtime.Escalated.Task;
 
     /// <summary>Every mailbox.</summary>
-    public IEnumerable<MailboxStatus> Mailboxes => _runtime.Queues.Select(q => q.Status);
+    public IEnumerable<MailboxStatus> Mailboxes => _runtime.Queues.Keys.Select(q => q.Status);
 
     /// <summary>One alarm for each actor whose mailbox has dropped messages.</summary>
     public IEnumerable<AlarmDto> Alarms => Mailboxes.Where(m => m.Dropped > 0)
@@ -105,7 +105,8 @@ internal sealed class ActorRuntime(TimeProvider time, ILogger log) : Akka.Actor.
 
     public ILogger Log => log;
 
-    public ConcurrentBag<TimestampingQueue> Queues { get; } = [];
+    /// <summary>The mailboxes of the running actors, as a set.</summary>
+    public ConcurrentDictionary<TimestampingQueue, bool> Queues { get; } = [];
 
     public TaskCompletionSource<FatalActorFailure> Escalated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -18,6 +18,7 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
     private readonly ActorRuntime _runtime = ActorRuntime.Of(Context.System);
     private readonly CancellationTokenSource _ended = new();
     private Instant _since;
+    private bool _isStopped;
 
     /// <summary>The monotonic clock, now.</summary>
     protected Instant Now => _runtime.Clock.Now;
@@ -28,6 +29,13 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
     /// <summary>Processes one message.</summary>
     protected abstract void OnMessage(TMessage message);
 
+    /// <summary>Stops this actor. The current message is its last.</summary>
+    protected void Stop()
+    {
+        _isStopped = true;
+        Context.Stop(Self);
+    }
+
     /// <summary>
     /// Sends this actor a message after a delay, and never early by <see cref="Now"/>. Cancelling the result suppresses the message, even
     /// if it is already in the mailbox.
@@ -37,7 +45,7 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
         var scheduler = Context.System.Scheduler;
         var timer = new Cancelable(scheduler);
         var pause = delay > TimeSpan.Zero ? delay : TimeSpan.Zero;
-#pragma warning disable AK1004 // Akka's own timers do not say when they were due. The actor and its timers end with the system.
+#pragma warning disable AK1004 // Akka's own timers do not say when they were due. A timer that outlives its actor is dropped.
         scheduler.ScheduleTellOnce(pause, Self, new TimestampedMessage(message, Now + pause, timer), ActorRefs.NoSender, timer);
 #pragma warning restore AK1004
         return timer;
@@ -69,7 +77,7 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
     /// <inheritdoc/>
     protected sealed override bool Receive(object message)
     {
-        OnMessage((TMessage)message);
+        if (!_isStopped) OnMessage((TMessage)message);
         return true;
     }
 

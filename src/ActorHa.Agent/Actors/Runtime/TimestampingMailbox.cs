@@ -20,7 +20,7 @@ public sealed class TimestampingMailbox(Settings settings, Config config)
     {
         var runtime = ActorRuntime.Of(system);
         var queue = new TimestampingQueue(owner?.Path.Name ?? "", _capacity, runtime);
-        runtime.Queues.Add(queue);
+        runtime.Queues[queue] = true;
         return queue;
     }
 }
@@ -84,6 +84,7 @@ public sealed class TimestampingQueue : IMessageQueue, ISemantics
     /// <inheritdoc/>
     public void CleanUp(IActorRef owner, IMessageQueue deadletters)
     {
+        _runtime.Queues.TryRemove(this, out _);
         while (_envelopes.TryDequeue(out var left))
             if (left.Message is TimestampedMessage) _runtime.End();
             else deadletters.Enqueue(owner, left);

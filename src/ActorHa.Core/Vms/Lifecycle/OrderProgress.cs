@@ -20,6 +20,8 @@ internal sealed class OrderProgress(Instant started, TimeSpan retry)
 
     public bool IsIdle => InFlight == 0;
 
+    public bool IsReplicating => _replicationStep != (Replicated?.Index ?? 0);
+
     public long LastStart { get; private set; }
 
     public long LastStop { get; private set; }

@@ -18,6 +18,8 @@ internal sealed class ScanProgress
     private bool _awaitsScan;
     private bool _isPollScheduled;
 
+    public bool IsPollScheduled => _isPollScheduled;
+
     /// <summary>Whether any scan was accepted since the first order.</summary>
     public bool HasScanned { get; private set; }
 

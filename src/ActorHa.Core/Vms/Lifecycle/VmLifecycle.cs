@@ -43,6 +43,14 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     /// <summary>Whether the journal has the VM running on this host, or has not been read to its end yet.</summary>
     public Func<bool> MayBeRecordedAsRunning { get; init; } = () => false;
 
+    /// <summary>Whether the VM has no process here, and no answer of the hypervisor and no poll is awaited.</summary>
+    public bool IsAtRest =>
+        Seen.IsGone
+        && Seen.Activity == VmActivity.None
+        && _orders is { IsIdle: true, IsReplicating: false }
+        && Order.Migration is null
+        && !_scans.IsPollScheduled;
+
     private VmOrder Order => _orders.Current;
 
     private bool IsRunning => Seen.Condition == VmCondition.Running;
