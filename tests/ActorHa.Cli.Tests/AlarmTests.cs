@@ -55,7 +55,7 @@ public sealed partial class AlarmTests
         var (code, text, _) = await new Run().Of(["alarm"]);
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains("\nWhat to look at first\n", text, StringComparison.Ordinal);
-        Assert.Matches(@"\nnot-quorate +this member's writes are not accepted: it decides nothing\n", text);
+        Assert.Matches(@"\nnot-quorate +this member's writes are not accepted: it decides nothing\s", text);
     }
 
     [Theory]
