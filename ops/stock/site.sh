@@ -52,6 +52,8 @@ set_up_storage() {
     systemctl daemon-reload
     mount /srv/vms
     echo "dynamic_ownership = 0" >>/etc/libvirt/qemu.conf
+    echo "swtpm_user = \"libvirt-qemu\"" >>/etc/libvirt/qemu.conf
+    chown -R libvirt-qemu /var/lib/swtpm-localca
     systemctl restart libvirtd
     virsh capabilities | grep -q "<model>apparmor"'
 }
@@ -94,7 +96,7 @@ install_guest() {
 
 # add_guest HOST NAME: without an operating system, it ignores its power button.
 add_guest() {
-  on "$1" "actorha vm add $2; actorha vm set $2 stop-grace=2s"
+  on "$1" "actorha vm add $2 --yes; actorha vm set $2 stop-grace=2s"
   await_protection "$2"
 }
 
