@@ -10,7 +10,8 @@ install_member() {
 
 # start_libvirt HOST KIND…: with Ceph, only libvirt has the key from then on.
 start_libvirt() {
-  on "$1" 'printf "%s\n" "user = \"root\"" "group = \"root\"" "security_driver = \"none\"" "dynamic_ownership = 0" "remember_owner = 0" \
+  on "$1" 'usermod --append --groups disk libvirt-qemu
+    printf "%s\n" "security_driver = \"none\"" "dynamic_ownership = 0" "remember_owner = 0" \
       "stdio_handler = \"file\"" "cgroup_controllers = []" "namespaces = []" >>/etc/libvirt/qemu.conf
     echo "host_uuid = \"$(cat /proc/sys/kernel/random/uuid)\"" >>/etc/libvirt/libvirtd.conf
     systemctl enable -q --now libvirtd; virsh capabilities >/dev/null'

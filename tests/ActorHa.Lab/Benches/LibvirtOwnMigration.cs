@@ -6,7 +6,9 @@ internal sealed class LibvirtOwnMigration(LabClient lab, LabPaths paths) : IOwnM
     /// <inheritdoc/>
     public async Task StartAsync(string host)
     {
-        await File.WriteAllBytesAsync(Path.Combine(paths.Shared, $"{IOwnMigration.Vm}.img"), new byte[1 << 20]);
+        var image = Path.Combine(paths.Shared, $"{IOwnMigration.Vm}.img");
+        await File.WriteAllBytesAsync(image, new byte[1 << 20]);
+        LibvirtFiles.AllowQemu(image);
         var file = Path.Combine(paths.Shared, $"{IOwnMigration.Vm}.xml");
         var xml = LibvirtFiles.Domain(paths)
             .Replace("<vcpu>", "<name>{vm}</name><vcpu>")

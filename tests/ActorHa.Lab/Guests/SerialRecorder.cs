@@ -49,6 +49,7 @@ public sealed class SerialRecorder : IAsyncDisposable
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         _sockets.Add(socket);
         socket.Bind(new UnixDomainSocketEndPoint(path));
+        LibvirtFiles.AllowQemu(path);
         socket.Listen(64);
         var lines = Channel.CreateBounded<string>(new BoundedChannelOptions(4096) { SingleReader = true });
         _lines.Add(lines.Writer);

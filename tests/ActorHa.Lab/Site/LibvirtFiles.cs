@@ -16,6 +16,13 @@ public sealed class LibvirtFiles(LabPaths paths)
     public static string Domain(LabPaths paths) =>
         SiteFiles.Resource("lab-libvirt.conf").Split("\"\"\"")[1].Replace(LabPaths.DefaultDir, paths.Dir);
 
+    /// <summary>Lets QEMU write to an image or a socket. libvirt runs it as another user, and does not change the owner here.</summary>
+    public static void AllowQemu(string path)
+    {
+        if (OperatingSystem.IsWindows()) throw new PlatformNotSupportedException("the lab needs Linux");
+        File.SetUnixFileMode(path, File.GetUnixFileMode(path) | UnixFileMode.OtherRead | UnixFileMode.OtherWrite);
+    }
+
     private static string SocketOf(LabPaths paths, string host) => Path.Combine(paths.Disk(host), "libvirt", "libvirt-sock");
 
     /// <summary>Writes them for one host.</summary>
@@ -28,8 +35,6 @@ public sealed class LibvirtFiles(LabPaths paths)
         // control group, which its VMs must not leave.
         File.WriteAllText(Path.Combine(disk, "etc", "qemu.conf"),
             """
-            user = "root"
-            group = "root"
             security_driver = "none"
             dynamic_ownership = 0
             remember_owner = 0

@@ -58,6 +58,7 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
         {
             using var disk = File.Create(Path.Combine(paths.Shared, $"{vm}.img"));
             disk.SetLength(1 << 20);
+            LibvirtFiles.AllowQemu(disk.Name);
         }
     }
 

@@ -34,6 +34,7 @@ internal sealed class FailingDisk : IAsyncDisposable
     {
         var disk = new FailingDisk((await lab.StatusAsync())[host].Process("init")!.Pid, image);
         await disk.ExecuteAsync("qmp_capabilities", new { });
+        LibvirtFiles.AllowQemu($"/proc/{disk._hostPid}/root{image}");
         return disk;
     }
 

@@ -23,6 +23,7 @@ public sealed class LibvirtHookedSite : SiteUnderTest
         File.Delete(image);
         using (var create = System.Diagnostics.Process.Start("qemu-img", ["create", "-q", "-f", "qcow2", image, "4M"]))
             await create.WaitForExitAsync();
+        LibvirtFiles.AllowQemu(image);
         var disk = $"<disk type='file'><driver name='qemu' type='qcow2'/><source file='{image}'/><target dev='vdb' bus='virtio'/></disk>";
         var tickets = LibvirtFiles.Domain(Paths)
             .Replace("<on_reboot>destroy</on_reboot>", "")

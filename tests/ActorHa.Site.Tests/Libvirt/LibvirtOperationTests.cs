@@ -149,11 +149,12 @@ public sealed class LibvirtOperationTests(LibvirtHookedSite site, ITestOutputHel
         var (job, before) = (Path.Combine(Site.Paths.Shared, "backup.xml"), await IndexAsync());
         await File.WriteAllTextAsync(job, """
             <domainbackup mode='pull'>
-              <server transport='unix' socket='/run/backup.sock'/>
-              <disks><disk name='vdb' type='file'><scratch file='/run/backup.scratch'/></disk></disks>
+              <server transport='unix' socket='/run/tmp/backup.sock'/>
+              <disks><disk name='vdb' type='file'><scratch file='/run/tmp/backup.scratch'/></disk></disks>
             </domainbackup>
             """);
-        await VirshAsync(Here, $"backup-begin tickets {job}");
+        await Lab.AskAsync("inside", [Here, "sh", "-c", "qemu-img create -f qcow2 $0 4M && chmod 666 $0", "/run/tmp/backup.scratch"]);
+        await VirshAsync(Here, $"backup-begin tickets {job} --reuse-external");
         await ActorhaAsync(Here, $"vm move tickets {There}");
         await RecordedAsync(before, "a backup by libvirt has begun");
         await HoldsForAsync(TimeSpan.FromSeconds(2), "the backup goes on", async () =>

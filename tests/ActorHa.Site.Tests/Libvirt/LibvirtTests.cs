@@ -104,7 +104,10 @@ public sealed class LibvirtTests(LibvirtSite site, ITestOutputHelper output) : S
         var overlay = Path.ChangeExtension(image, "night");
         // The lab's shared folder outlasts a run.
         File.Delete(overlay);
-        await VirshAsync("applejack", "snapshot-create-as lists night --disk-only --atomic");
+        // Without dynamic_ownership, QEMU cannot open an overlay that libvirt has created.
+        await Lab.AskAsync("inside", ["applejack", "qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", image, overlay]);
+        LibvirtFiles.AllowQemu(overlay);
+        await VirshAsync("applejack", $"snapshot-create-as lists night --disk-only --reuse-external --diskspec vdb,file={overlay}");
         await RecordedAsync("VmDisksChanged", overlay);
         await RecordedAsync("VmSnapshotsRecorded", "lists");
         // The file that was applied before knows nothing of it.
@@ -150,6 +153,7 @@ public sealed class LibvirtTests(LibvirtSite site, ITestOutputHelper output) : S
     {
         var image = Path.Combine(Site.Paths.Shared, $"{vm}-data.raw");
         await File.WriteAllBytesAsync(image, new byte[1 << 20]);
+        LibvirtFiles.AllowQemu(image);
         await VirshAsync("applejack", $"attach-disk {vm} {image} vdb --live");
         await RecordedAsync("VmDisksChanged", image);
         return image;
