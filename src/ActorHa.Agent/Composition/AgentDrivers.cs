@@ -45,6 +45,9 @@ public sealed record AgentDrivers(
     /// <summary>The folder of libvirt's persistent definitions.</summary>
     public string LibvirtDefinitions { get; init; } = "";
 
+    /// <summary>The network's round trip to each member of the journal's store, which is kept current.</summary>
+    public IReadOnlyDictionary<MemberName, TimeSpan> RoundTrips { get; init; } = new Dictionary<MemberName, TimeSpan>();
+
     /// <summary>Wraps each background job, by its name.</summary>
     public Func<string, BackgroundJob, BackgroundJob>? DecorateJob { get; init; }
 

@@ -40,7 +40,10 @@ public static class ProductionDrivers
         var devices = new FenceDeviceRegistry(secrets, (name, weakness) => DeviceLog.Weak(deviceLog, name, weakness));
         var isWitness = settings.Role == MemberRole.Witness;
         void Moved(MemberName from, MemberName to, string because) => StoreLog.Moved(log, from, to, because);
-        var leader = new EtcdLeaderPlacement(new EtcdLeadership(members), figures, settings.Name, isWitness, Moved);
+        var leader = new EtcdLeaderPlacement(new EtcdLeadership(members), figures, settings.Name, isWitness, Moved)
+        {
+            RoundTrips = members.RoundTrips,
+        };
         var space = new EtcdSpaceReclaimer(members, figures, done => StoreLog.MadeRoom(log, done));
         return new AgentDrivers(
             new EtcdJournalStore(members, settings.Cluster),
@@ -62,6 +65,7 @@ public static class ProductionDrivers
             Checkpoints = new EtcdCheckpointStore(members, settings.Cluster),
             Secrets = secrets,
             LibvirtDefinitions = new LibvirtOptions().DefinitionDirectory,
+            RoundTrips = members.RoundTrips,
             ProbeFencing = (state, host) => FenceProbe.RunAsync(state, host, secrets, CancellationToken.None),
             CountVoters = new EtcdVoters(members).CountAsync,
             WhyExcluded = () => membership?.WhyExcluded,

@@ -44,6 +44,7 @@ public static class DoctorModule
             {
                 Interface = card.Value,
                 LinkInterfaces = LinkInterfaces(LinkPlan.Of(state.Config), self),
+                RoundTrips = agent.Parts.RoundTrips,
                 Secrets = agent.Parts.Secrets,
                 Unfenced = [.. view.Protections.Where(check => !check.Value.Ready).Select(check => check.Key)],
                 IsObserving = state.IsObserving,

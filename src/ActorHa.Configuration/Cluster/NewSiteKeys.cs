@@ -44,6 +44,14 @@ public static class NewSiteKeys
         foreach (var key in config.Hosts.Keys.SelectMany(host => OfWatchdog(config, host))) yield return key;
     }
 
+    /// <summary>The keys below <c>cluster</c> that <see cref="WitnessDistance.Fit"/> changes, with their new values.</summary>
+    public static IEnumerable<(string Key, string Value)> ForDistance(Timers timers, TimeSpan roundTrip)
+    {
+        var fitting = WitnessDistance.Fit(timers, roundTrip);
+        if (fitting.Challenge != timers.Challenge) yield return ("timers.challenge", Units.Print(fitting.Challenge));
+        if (fitting.SuspectAfter != timers.SuspectAfter) yield return ("timers.suspect-after", Units.Print(fitting.SuspectAfter));
+    }
+
     private static IEnumerable<NewSiteKey> OfWatchdog(ClusterConfig config, MemberName host)
     {
         if (config.Hosts[host].Watchdog is not { } present) yield break;

@@ -31,6 +31,9 @@ public sealed record CheckedMachine(LocalMachine Host, MemberName Name, ClusterC
     /// <summary>The other members.</summary>
     public IReadOnlyList<MemberAddress> Peers { get; init; } = [];
 
+    /// <summary>The network's round trip to each member, as far as that is known.</summary>
+    public IReadOnlyDictionary<MemberName, TimeSpan> RoundTrips { get; init; } = new Dictionary<MemberName, TimeSpan>();
+
     /// <summary>The cluster is in observe mode.</summary>
     public bool IsObserving { get; init; }
 
@@ -114,7 +117,7 @@ public static class MachineChecks
 
     /// <summary>Runs all checks.</summary>
     public static IReadOnlyList<FindingDto> Run(CheckedMachine machine) =>
-        [.. OfSetup(machine), .. machine.IsHost ? OfHosts.SelectMany(check => check(machine)) : []];
+        [.. OfSetup(machine), .. machine.IsHost ? OfHosts.SelectMany(check => check(machine)) : NetworkChecks.Distance(machine)];
 
     /// <summary>Runs the checks that <c>init</c> and <c>join</c> also use.</summary>
     public static IReadOnlyList<FindingDto> OfSetup(CheckedMachine machine) =>

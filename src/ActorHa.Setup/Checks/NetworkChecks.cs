@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Hocon;
 using ActorHa.Ports.Api;
@@ -85,6 +86,24 @@ internal static class NetworkChecks
                     + $"losing {machine.Name} would lose two votes, and nothing would fail over",
                     $"move it to another machine: actorha member replace {witness.Name} ADDRESS");
         }
+    }
+
+    /// <summary>The witness's round trip to its farthest host.</summary>
+    public static IEnumerable<FindingDto> Distance(CheckedMachine machine)
+    {
+        var roundTrip = machine.Config.Hosts.Keys.Select(machine.RoundTrips.GetValueOrDefault).DefaultIfEmpty().Max();
+        var measured = $"its round trip to the hosts takes {Math.Ceiling(roundTrip.TotalMilliseconds):0} ms";
+        if (roundTrip > WitnessDistance.Limit)
+            yield return machine.Serious(
+                "witness-distance",
+                $"{measured}, and beyond {Units.Print(WitnessDistance.Limit)} a failover may be late or fail",
+                $"move it to a nearer machine: actorha member replace {machine.Name} ADDRESS");
+        var changes = NewSiteKeys.ForDistance(machine.Config.Timers, roundTrip).Select(each => $"{each.Key}={each.Value}").ToList();
+        if (changes.Count > 0)
+            yield return machine.Warning(
+                "witness-timers",
+                $"{measured}, so a healthy host may be fenced before its answer arrives",
+                $"on a host: actorha config set {string.Join(' ', changes)}");
     }
 
     /// <summary>IPv4 only. The columns are device, destination, gateway, flags, two counters, metric and mask.</summary>

@@ -53,6 +53,9 @@ internal sealed class EtcdChannel : IDisposable
 
     public MemberName Name { get; }
 
+    /// <summary>The network's round trip to the member; null while there is no connection.</summary>
+    public TimeSpan? RoundTrip => TcpRoundTrip.Of(Volatile.Read(ref _socket));
+
     /// <summary>Makes a unary call.</summary>
     /// <param name="request">The request.</param>
     /// <param name="timeout">Bound of the whole call, connecting included.</param>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
 using ActorHa.Core;
@@ -18,6 +19,7 @@ public sealed class EtcdConnections : IAsyncDisposable
 {
     private readonly CancellationTokenSource _ending = new();
     private readonly Task[] _warming;
+    private readonly ConcurrentDictionary<MemberName, TimeSpan> _roundTrips = new();
     private int _lastAnswered;
     private long _firstFailed;
     private ulong _clusterId;
@@ -45,6 +47,12 @@ public sealed class EtcdConnections : IAsyncDisposable
     /// it at its next start; a restored cluster has another one.
     /// </summary>
     public ulong? ClusterId => Volatile.Read(ref _clusterId) is var id and not 0 ? id : null;
+
+    /// <summary>The network's round trip to each member, as it was when that member last answered.</summary>
+    public IReadOnlyDictionary<MemberName, TimeSpan> RoundTrips => _roundTrips;
+
+    /// <summary>The attempt limit with the distance. A write through a distant leader takes two round trips.</summary>
+    internal TimeSpan AttemptLimit => Options.AttemptLimit + (2 * _roundTrips.Values.DefaultIfEmpty().Max());
 
     internal ImmutableArray<EtcdChannel> Channels { get; }
 
@@ -160,6 +168,7 @@ public sealed class EtcdConnections : IAsyncDisposable
                 {
                     await channel.CallAsync(EtcdMethods.MemberList, Options.KeepWarmLimit, _ending.Token);
                     misses = 0;
+                    if (channel.RoundTrip is { } roundTrip) _roundTrips[channel.Name] = roundTrip;
                 }
                 catch (EtcdCallException)
                 {

@@ -90,7 +90,7 @@ internal sealed class EtcdHedgedCall<T>(EtcdConnections members, EtcdRequest<T> 
     /// </summary>
     private TimeSpan Pause(TimeSpan waited)
     {
-        var least = members.Options.AttemptLimit;
+        var least = members.AttemptLimit;
         return waited / BackoffDivisor > least ? waited / BackoffDivisor : least;
     }
 

@@ -6,7 +6,8 @@ namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
 /// Keeps etcd's leader on the witness, so that a host's death causes no election. If the leader's disk is slow, leadership moves to the
-/// fastest member instead. Every agent runs this, so it does not depend on a particular one.
+/// fastest member instead. A distant witness does not lead: it would slow all writes, and each outage of its line would force an election.
+/// Every agent runs this, so it does not depend on a particular one.
 /// </summary>
 /// <param name="leadership">Finds and moves the leader.</param>
 /// <param name="metrics">How fast each member's disk is.</param>
@@ -35,6 +36,13 @@ public sealed class EtcdLeaderPlacement(
 
     private long? _gaveUpLeadAt;
 
+    /// <summary>The network's round trip to each member, which is kept current. One that is missing counts as near.</summary>
+    public IReadOnlyDictionary<MemberName, TimeSpan> RoundTrips { get; init; } = new Dictionary<MemberName, TimeSpan>();
+
+    /// <summary>Whether another member is well within the limit of a near one. The gap to that limit prevents flapping.</summary>
+    private bool IsNearOthers =>
+        RoundTrips.Where(each => each.Key != self).Select(each => each.Value).DefaultIfEmpty().Min() < WitnessDistance.Near * 0.8;
+
     /// <summary>Checks the leader periodically until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -59,6 +67,8 @@ public sealed class EtcdLeaderPlacement(
         var slow = SlowLeader(recent);
         var seen = slow is { } leader ? recent[leader] : null;
         if (metrics.LosesLargePacketsToMajority) await LeaveAsync(cancel);
+        else if (!IsNearOthers) return;
+        else if (await DistantLeaderAsync(cancel) is { } distant) await TakeFromAsync(distant, cancel);
         else if (seen is not null && IsSlowAgain(seen)) await HandOverAsync(slow!.Value, cancel);
         else if (seen is null && isWitness && IsQuick(metrics.Now)) await TakeOverAsync(cancel);
         _firstSlowReading = seen is null ? null : _firstSlowReading ?? seen;
@@ -80,6 +90,27 @@ public sealed class EtcdLeaderPlacement(
         return quicker.Count > 0 ? quicker.MinBy(m => m.Value.Sync).Key : null;
     }
 
+    private bool IsDistant(MemberName member) => RoundTrips.GetValueOrDefault(member) > WitnessDistance.Near;
+
+    /// <summary>
+    /// The leader, if it is distant while a majority is near. Otherwise all writes cross the line anyway, and a move could delay the
+    /// failover of the missing host.
+    /// </summary>
+    private async Task<MemberName?> DistantLeaderAsync(CancellationToken cancel)
+    {
+        if (!RoundTrips.Keys.Any(IsDistant)) return null;
+        var report = await leadership.LookAsync(cancel);
+        if (report is not { Sure: true, Leader: { } leader } || !IsDistant(leader)) return null;
+        var near = report.Members.Count(each => each.Answered && !IsDistant(each.Member));
+        return near * 2 > report.Members.Length ? leader : null;
+    }
+
+    private async Task TakeFromAsync(MemberName leader, CancellationToken cancel)
+    {
+        if (await leadership.MoveToAsync(self, cancel))
+            moved(leader, self, $"the round trip to {leader} takes {RoundTrips[leader].TotalMilliseconds:0} ms");
+    }
+
     private bool IsSlowAgain(StoreFigures seen) =>
         seen.Sync >= VerySlow || (_firstSlowReading is not null && !ReferenceEquals(_firstSlowReading, seen));
 
@@ -93,7 +124,7 @@ public sealed class EtcdLeaderPlacement(
     {
         // The other members' metrics may be a minute old, including which of them leads.
         await metrics.ReadOthersAsync(cancel);
-        var recent = metrics.Recent;
+        var recent = metrics.Recent.Where(each => !IsDistant(each.Key)).ToDictionary();
         if (SlowLeader(recent) != leader || Quicker(leader, recent) is not { } target) return;
         if ((await leadership.LookAsync(cancel)).Leader != leader) return;
         if (!await leadership.MoveToAsync(target, cancel)) return;
@@ -119,7 +150,7 @@ public sealed class EtcdLeaderPlacement(
     private async Task TakeOverAsync(CancellationToken cancel)
     {
         var report = await leadership.LookAsync(cancel);
-        if (report is not { Sure: true, Leader: { } leader } || leader == self) return;
+        if (report is not { Sure: true, Leader: { } leader } || leader == self || IsDistant(leader)) return;
         if (await leadership.MoveToAsync(self, cancel))
             moved(leader, self, "if the leader is on a host, that host's failure forces an election");
     }
