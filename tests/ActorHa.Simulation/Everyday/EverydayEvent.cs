@@ -23,6 +23,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     [
         .. Interruptions(site, Members, isLongToo: true), .. PowerFailures(site), .. Hosts.SelectMany(PlannedWork),
         .. Hosts.SelectMany(host => Failures(site, host)), .. Members.SelectMany(member => WhileAway(site, member)),
+        .. LineOutages(site),
     ];
 
     private static string NameOf(int member) => member == Witness ? "the witness" : SiteSize.Two.Hosts[member].Value;
@@ -64,6 +65,17 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
         }
 
         IEnumerable<int> Lengths(int usual, params int[] others) => isLongToo ? others.Append(usual).Order() : [usual];
+    }
+
+    private static IEnumerable<EverydayEvent> LineOutages(EverydaySite site)
+    {
+        const string Group = "the witness's line fails";
+        if (site.WitnessRoundTrip == TimeSpan.Zero) yield break;
+        yield return new(Group, $"{Group} for 1800 s", controls => controls.DropLink(Witness, 1800));
+        yield return new(Group, $"{Group} ten times, for 5 to 50 s", controls =>
+        {
+            foreach (var cut in Enumerable.Range(1, 10)) controls.After(cut * 55, () => controls.DropLink(Witness, cut * 5));
+        });
     }
 
     private static IEnumerable<EverydayEvent> PowerFailures(EverydaySite site)

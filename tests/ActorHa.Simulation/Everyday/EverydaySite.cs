@@ -47,10 +47,18 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
         new("zfs", "Proxmox VE with ZFS replication, smart plugs and a QDevice", SiteStorage.Zfs, [DeviceKind.Plug]),
         new("drbd", "libvirt on DRBD, with BMCs and a PDU as second level", SiteStorage.Drbd, [DeviceKind.Bmc, DeviceKind.Pdu]),
         new("chassis", "Proxmox VE in an Intel Modular Server, with a QDevice", SiteStorage.Chassis, [DeviceKind.Chassis]),
+        new("distant", "as *watchdog*, with a witness that is 100 ms away and does not fence", SiteStorage.Nfs, [DeviceKind.Bmc])
+        {
+            HasWatchdogs = true,
+            WitnessRoundTrip = WitnessDistance.Limit,
+        },
     ];
 
     /// <summary>Whether the hosts have drilled watchdogs.</summary>
     public bool HasWatchdogs { get; init; }
+
+    /// <summary>The round trip of the witness's line; zero in a LAN.</summary>
+    public TimeSpan WitnessRoundTrip { get; init; }
 
     /// <summary>Whether a second link connects the hosts.</summary>
     public bool HasSecondLink { get; init; }
@@ -65,6 +73,7 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
     internal void Protect(WorldModel world)
     {
         world.UseDevices(Devices);
+        world.Network.WitnessRoundTrip = WitnessRoundTrip;
         world.Operations = world.Storage.HasDrivers = world.HostsSign = true;
         foreach (var host in world.Hosts) host.Watchdog.StaysOpen = true;
         world.Corosync.IsUsed = world.Corosync.HasQDevice = IsProxmox;
@@ -82,6 +91,8 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
         var hosts = SiteSize.Two.Hosts;
         site.IsNewSite = true;
         site.Devices = Devices;
+        site.Timers = WitnessDistance.Fit(site.Timers, WitnessRoundTrip);
+        site.Policies = site.Policies with { WitnessFences = WitnessRoundTrip <= WitnessDistance.Near };
         if (HasSecondLink) site.OnSecondLink.AddRange(hosts);
         if (HasWatchdogs) new Watchdogs(WatchdogLevel.Beside).Configure(site);
         site.Vms.Clear();

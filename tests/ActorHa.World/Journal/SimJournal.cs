@@ -253,7 +253,25 @@ public sealed class SimJournal(WorldModel world)
     private void Call(SimMember member, Action<int> answer)
     {
         var life = member.Life;
-        world.Time.After(world.Latency(), () => answer(life));
+        world.Time.After(world.Latency() + DistanceToMajority(member), () => answer(life));
+    }
+
+    /// <summary>A call goes to the leader, which waits for its nearest follower.</summary>
+    private TimeSpan DistanceToMajority(SimMember client)
+    {
+        var network = world.Network;
+        if (network.WitnessRoundTrip == TimeSpan.Zero || _leader is not { } leader) return TimeSpan.Zero;
+        var toLeader = network.Linked(client, leader) ? network.Distance(client, leader) : 2 * network.WitnessRoundTrip;
+        var followers = world.Members.Where(m => m != leader && IsUp(m) && network.Linked(m, leader));
+        return toLeader + followers.Select(m => network.Distance(m, leader)).DefaultIfEmpty().Min();
+    }
+
+    /// <summary>As <c>EtcdLeaderPlacement</c>: a distant witness leads only while the hosts are no majority by themselves.</summary>
+    private void TakeLeadFromDistantWitness()
+    {
+        if (world.Network.WitnessRoundTrip <= WitnessDistance.Near || _leader is not { IsHost: false }) return;
+        var first = world.Members[0];
+        if (world.Hosts.All(host => IsUp(host) && world.Network.Linked(first, host))) _leader = first;
     }
 
     private byte[] AsReadBy(SimMember member, int entry)
@@ -357,6 +375,7 @@ public sealed class SimJournal(WorldModel world)
             if (_leader is not null && _had) _electedAt = world.Time.Now + Election;
             _had |= _leader is not null;
         }
+        TakeLeadFromDistantWitness();
         if (_leader is not { } leader || world.Time.Now < _electedAt) return false;
         foreach (var m in world.Members)
             if (IsUp(m) && (m == leader || world.Network.Linked(m, leader)) && (m == client || world.Network.Linked(client, m))) return true;

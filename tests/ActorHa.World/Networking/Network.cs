@@ -19,6 +19,12 @@ public sealed class Network(WorldModel world, Random random)
     /// <summary>The name of the second link, where a site has one.</summary>
     public const string Second = "second";
 
+    /// <summary>The round trip that a witness's line adds.</summary>
+    public TimeSpan WitnessRoundTrip { get; set; }
+
+    /// <summary>The round trip that the distance between two members adds.</summary>
+    public TimeSpan Distance(SimMember a, SimMember b) => a.IsHost == b.IsHost ? TimeSpan.Zero : WitnessRoundTrip;
+
     /// <summary>Cuts one direction of the main link, or mends it.</summary>
     public void Cut(SimMember from, SimMember to, bool cut = true) => _cut[from.Number, to.Number] = cut;
 
@@ -128,7 +134,7 @@ public sealed class Network(WorldModel world, Random random)
 
     private void Deliver(SimMember from, SimMember to, Datagram datagram, LinkTrouble? trouble, string link)
     {
-        var delay = Latency();
+        var delay = Latency() + (Distance(from, to) / 2);
         if (trouble is not null)
         {
             delay += Spike(trouble);
