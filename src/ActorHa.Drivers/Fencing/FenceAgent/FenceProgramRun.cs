@@ -42,6 +42,8 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
     /// <summary>ipmitool repeats an unanswered logout after a second, and would go on until the deadline.</summary>
     private static readonly TimeSpan LogoutTime = TimeSpan.FromSeconds(1.5);
 
+    private static readonly string[] OwnNamespace = ["/usr/bin/unshare", "--fork", "--pid", "--kill-child", "--"];
+
     /// <summary>The result for a program that was not started.</summary>
     public static FenceProgramRun Not(string why) => new(FenceProgramOutcome.NotStarted, -1, "", "", why, Task.CompletedTask);
 
@@ -98,7 +100,7 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
             WorkingDirectory = "/",
         };
         var seconds = (deadline + Guard).TotalSeconds.ToString("0.000", CultureInfo.InvariantCulture);
-        string[] arguments = ["-s", "KILL", seconds, "/usr/bin/unshare", "--fork", "--pid", "--kill-child", "--", program];
+        string[] arguments = ["-s", "KILL", seconds, .. OwnNamespace, program];
         foreach (var argument in arguments) start.ArgumentList.Add(argument);
         start.Environment.Clear();
         start.Environment["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin";
@@ -108,6 +110,9 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
             Environment.GetFolderPath(Environment.SpecialFolder.UserProfile) is { Length: > 0 } home ? home : "/root";
         return start;
     }
+
+    /// <summary>Leaves unshare(1) out, which needs root. The process group is enough for a program that starts no other.</summary>
+    internal static void RemoveNamespace(ProcessStartInfo start) => Array.ForEach(OwnNamespace, word => start.ArgumentList.Remove(word));
 
     private static async Task<FenceProgramRun> SuperviseAsync(
         Process process, Func<string?> input, TimeSpan deadline, int maxBytes, Func<string, bool>? isDone, CancellationToken cancel)

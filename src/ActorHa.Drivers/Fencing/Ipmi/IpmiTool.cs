@@ -126,6 +126,8 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
             "-v", "-I", "lanplus", "-H", address, "-p", $"{options.Port}", "-U", options.User, "-E",
             "-L", options.Privilege.ToUpperInvariant(), "-C", $"{_cipher}", "exec", "/dev/stdin",
         ];
+        // The witness's container has no root.
+        if (!Environment.IsPrivilegedProcess) FenceProgramRun.RemoveNamespace(start);
         // Without line buffering, the answer would be lost if ipmitool is killed during its logout.
         start.ArgumentList.Insert(start.ArgumentList.Count - 1, "/usr/bin/stdbuf");
         start.ArgumentList.Insert(start.ArgumentList.Count - 1, "-oL");
