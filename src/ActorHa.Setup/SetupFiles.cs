@@ -4,6 +4,7 @@ using System.Text;
 using ActorHa.Configuration;
 using ActorHa.Hocon;
 using ActorHa.Hooks;
+using ActorHa.Setup.Services;
 
 namespace ActorHa.Setup;
 
@@ -126,7 +127,7 @@ public sealed class SetupFiles(LocalMachine host)
     public static void WritePublic(string path, string text) => Write(path, text, Public);
 
     /// <summary>Writes all files but etcd's settings.</summary>
-    /// <exception cref="SetupException">etcd's user cannot be given its key.</exception>
+    /// <exception cref="SetupException">etcd's user could not read them.</exception>
     public void Install(MemberSetup setup, KeyPair own)
     {
         var top = Path.GetDirectoryName(Member)!;
@@ -141,7 +142,7 @@ public sealed class SetupFiles(LocalMachine host)
             WritePrivate(At($"{folder}/member.key"), own.Key);
         }
 
-        if (host.Run("chown", ["etcd", At("etcd/member.key")]) is { } why) throw new SetupException($"etcd cannot be given its key: {why}");
+        MemberServices.Of(host).GiveToEtcd(At("etcd/member.key"));
         WriteAuthorityKey(setup.Authority.Key);
         File.Delete(NextSecrets);
         WritePrivate(At("heartbeat.key"), setup.HeartbeatKey + "\n");
@@ -256,7 +257,7 @@ public sealed class SetupFiles(LocalMachine host)
             : $"\n  dashboard {{ listen = \"{setup.Self.Dashboard}\", password-file = \"dashboard.password\" }}";
         return $$"""
             # This member's own settings. reference.conf in /usr/share/doc/actorha explains every key.
-            # After a change, run systemctl restart actorha-agent.
+            # After a change, run systemctl restart actorha-agent, or restart the witness's container.
             include "peers.conf"
 
             member {

@@ -21,7 +21,7 @@ public sealed partial record FileSystem(string Mount, string Kind, long Total, l
         // The buffer holds a struct statvfs with room to spare. Its layout is the same in 64-bit glibc and musl.
         var fields = new long[32];
         if (StatVfs(folder, fields) != 0) return null;
-        var (mount, kind) = Find(folder);
+        var (mount, kind) = Find(Directory.ResolveLinkTarget(folder, returnFinalTarget: true)?.FullName ?? folder);
         var block = fields[1];
         return new FileSystem(mount, kind, fields[2] * block, fields[4] * block, fields[5], fields[7], (fields[9] & 1) != 0);
     }

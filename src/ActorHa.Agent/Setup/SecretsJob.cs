@@ -5,6 +5,7 @@ using ActorHa.Core;
 using ActorHa.Hooks;
 using ActorHa.Setup;
 using ActorHa.Setup.Secrets;
+using ActorHa.Setup.Services;
 using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Setup;
@@ -107,8 +108,7 @@ internal sealed class SecretsJob(AgentContext agent, SetupFiles files, Heartbeat
             _rotation.Do(rotation.Step);
             Load();
             // etcd reads its certificate for each connection, but its CAs only at its start. The restart also closes open connections.
-            if (rotation.Step != RotationStep.Use && LocalMachine.This.Run("systemctl", ["restart", "actorha-etcd"]) is { } why)
-                throw new IOException(why);
+            if (rotation.Step != RotationStep.Use) MemberServices.Of(LocalMachine.This).Restart(MemberServices.Etcd, waits: true);
         });
         _done = (rotation.Key, rotation.Step);
     }

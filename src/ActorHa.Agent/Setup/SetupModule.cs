@@ -7,6 +7,7 @@ using ActorHa.Core;
 using ActorHa.Hooks;
 using ActorHa.Setup;
 using ActorHa.Setup.Joining;
+using ActorHa.Setup.Services;
 using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Setup;
@@ -99,7 +100,7 @@ public sealed class SetupModule
         if (!peers.ToHashSet().SetEquals(known) && _files.WritePeers(peers))
         {
             SetupLog.Done(_log, $"the other members are now {string.Join(", ", peers.Select(p => p.Name))}: the agent restarts");
-            if (LocalMachine.This.Run("systemctl", ["restart", "--no-block", "actorha-agent"]) is { } why) throw new IOException(why);
+            MemberServices.Of(LocalMachine.This).Restart(MemberServices.Agent, waits: false);
         }
 
         _membership = membership;

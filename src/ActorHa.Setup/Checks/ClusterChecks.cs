@@ -1,5 +1,6 @@
 using ActorHa.Core;
 using ActorHa.Ports.Api;
+using ActorHa.Setup.Services;
 
 namespace ActorHa.Setup.Checks;
 
@@ -75,13 +76,15 @@ public static class ClusterChecks
             else if (member.Word is null && c.Status.Situation is { } situation && situation.Host == member.Name)
                 yield return new("member", member.Name, true, $"{situation.Headline}. {situation.Detail}", situation.Command ?? "wait");
             else if (member.Word is null)
-                yield return new(
-                    "member", member.Name, true, $"it was not checked: {member.WhyNot}", "systemctl status actorha-agent, there");
+                yield return new("member", member.Name, true, $"it was not checked: {member.WhyNot}", HowToSeeAgent(c, member.Name));
             else if (member.Word.Findings is null)
                 yield return new("member", member.Name, false, "its agent has not checked its machine", "wait 10 s, or upgrade it");
             foreach (var finding in member.Word?.Findings ?? []) yield return finding;
         }
     }
+
+    private static string HowToSeeAgent(CheckedCluster c, string member) =>
+        $"systemctl status actorha-agent{(c.Config.Witnesses.Contains(new(member)) ? " or the container's log" : "")}, there";
 
     private static IEnumerable<FindingDto> Fencing(CheckedCluster c)
     {
@@ -179,16 +182,23 @@ public static class ClusterChecks
 
     private static IEnumerable<FindingDto> Versions(CheckedCluster c)
     {
-        string? Differences(Func<OwnWordDto, string?> version) =>
-            c.Reports.Select(m => (m.Name, Version: version(m.Report))).Where(m => m.Version is not null).ToList() is var all
+        string? Differences(Func<string, OwnWordDto, string?> version) =>
+            c.Reports.Select(m => (m.Name, Version: version(m.Name, m.Report))).Where(m => m.Version is not null).ToList() is var all
             && all.DistinctBy(m => m.Version).Count() > 1
                 ? string.Join(", ", all.Select(m => $"{m.Name} {m.Version}"))
                 : null;
 
-        if (Differences(report => report.Version) is { } agents)
+        if (Differences((_, report) => report.Version) is { } agents)
             yield return new("versions", c.Status.Cluster, false, $"the agents' versions differ: {agents}", "install one package on all");
-        if (Differences(report => report.Etcd is { } etcd ? string.Join('.', etcd.Version.Split('.').Take(2)) : null) is { } stores)
+        if (Differences(EtcdVersion) is { } stores)
             yield return new("versions", c.Status.Cluster, false, $"etcd's versions differ: {stores}", "upgrade all to one Debian release");
+
+        string? EtcdVersion(string member, OwnWordDto report)
+        {
+            var version = report.Etcd is { } etcd ? string.Join('.', etcd.Version.Split('.').Take(2)) : null;
+            var servesAllHosts = version == WitnessContainer.EtcdVersion && c.Config.Witnesses.Contains(new(member));
+            return servesAllHosts ? null : version;
+        }
     }
 
     private static IEnumerable<FindingDto> Notifications(CheckedCluster c) =>

@@ -2,6 +2,7 @@ using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Hooks;
 using ActorHa.Ports.Api;
+using ActorHa.Setup.Services;
 
 namespace ActorHa.Setup.Checks;
 
@@ -24,8 +25,11 @@ public static class FenceChecks
     internal static IEnumerable<FindingDto> Agents(CheckedMachine machine) =>
         from agent in MissingAgents(machine.Host, machine.Config)
         where machine.Config.MayFence(machine.Name)
-        select machine.Serious(
-            "fence-agent", $"{agent} is not installed", FenceAgentPackage.HowToInstall(agent, machine.Read("/etc/debian_version")));
+        select machine.Serious("fence-agent", $"{agent} is not installed", HowToGet(agent, machine));
+
+    private static string HowToGet(string agent, CheckedMachine machine) => WitnessContainer.IsThis(machine.Host)
+        ? "a container runs no fence agents, so leave fencing to the hosts: actorha config set policies.witness-fences=no"
+        : FenceAgentPackage.HowToInstall(agent, machine.Read("/etc/debian_version"));
 
     /// <summary>An odd password may be meant, so it is named only while its device fails.</summary>
     internal static IEnumerable<FindingDto> Passwords(CheckedMachine machine)

@@ -21,6 +21,8 @@ public sealed record JoinToken(IPAddress Server, byte[] Fingerprint, byte[] Secr
     public static JoinToken Parse(string text)
     {
         text = string.Concat(text.Where(c => !char.IsWhiteSpace(c)));
+        if (text.Length == 0)
+            throw new SetupException("the token is empty: get one with actorha member add, or member replace for a reinstalled machine");
         var isWellFormed = text.Length <= MaxCharacters && text.StartsWith(Prefix, StringComparison.Ordinal)
             && Base64Url.IsValid(text.AsSpan(Prefix.Length));
         var bytes = isWellFormed ? Base64Url.DecodeFromChars(text.AsSpan(Prefix.Length)) : [];
