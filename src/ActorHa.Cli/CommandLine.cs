@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Completions;
 using ActorHa.Cli.Commands;
 using ActorHa.Cli.Procedures;
+using ActorHa.Cli.Witness;
 using ActorHa.Hocon;
 using ActorHa.Import;
 using ActorHa.Ports.Api;
@@ -70,6 +71,7 @@ public sealed class CommandLine
         var setup = new Setup.SetupCommands(Act);
         foreach (var command in new[] { setup.Init(), setup.Join(), setup.Member(), setup.Secrets(), setup.Watchdog() })
             _root.Subcommands.Add(command);
+        _root.Subcommands.Add(WitnessCommands.Make(Act));
         _root.Subcommands.Add(Doctor.DoctorCommand.Make(Act));
         _root.Subcommands.Add(new SelfTestCommand().Make(Act));
     }
@@ -94,8 +96,13 @@ public sealed class CommandLine
             Output = _terminal.Out,
             Error = _terminal.Error,
             EnableDefaultExceptionHandler = false,
-            ProcessTerminationTimeout =
-                parsed.CommandResult.Command.Name == SelfTestCommand.Name ? SelfTestCommand.CleanUpTime : InterruptGrace,
+            ProcessTerminationTimeout = parsed.CommandResult.Command.Name switch
+            {
+                SelfTestCommand.Name => SelfTestCommand.CleanUpTime,
+                // It handles the signals itself.
+                WitnessCommands.Run => null,
+                _ => InterruptGrace,
+            },
         };
         try
         {

@@ -5,6 +5,7 @@ using ActorHa.Cli.Commands;
 using ActorHa.Configuration;
 using ActorHa.Ports.Api;
 using ActorHa.Setup.Checks;
+using ActorHa.Setup.Services;
 using ClusterConfig = ActorHa.Core.ClusterConfig;
 
 namespace ActorHa.Cli.Doctor;
@@ -62,7 +63,7 @@ internal static class DoctorCommand
         }
         catch (NoAnswerException e)
         {
-            const string fix = "systemctl status actorha-agent; on a new machine, actorha init";
+            var fix = $"{MemberServices.Of(call.Terminal.Host).LogHint(MemberServices.Agent)}; on a new machine, actorha init";
             return (null, [new("agent", "this machine", true, e.Message, fix)]);
         }
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorHa.Cli.Commands;
@@ -7,6 +6,7 @@ using ActorHa.Core;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
 using ActorHa.Setup.Checks;
+using ActorHa.Setup.Services;
 
 namespace ActorHa.Cli.Doctor;
 
@@ -14,8 +14,6 @@ namespace ActorHa.Cli.Doctor;
 internal static partial class SupportBundle
 {
     private const string Mask = "MASKED";
-    private static readonly TimeSpan LogTimeout = TimeSpan.FromSeconds(30);
-
     public static async Task WriteAsync(CommandContext call, string file, IReadOnlyList<FindingDto> findings, CheckedCluster? cluster)
     {
         var files = new SetupFiles(call.Terminal.Host);
@@ -23,7 +21,7 @@ internal static partial class SupportBundle
         {
             ["findings.json"] = JsonSerializer.Serialize(findings, DoctorJson.Default.IReadOnlyListFindingDto),
             ["system.txt"] = $"actorha {Readers.Today}\n{System.Runtime.InteropServices.RuntimeInformation.OSDescription}\n",
-            ["services.log"] = ReadLog(call),
+            ["services.log"] = MemberServices.Of(call.Terminal.Host).ReadLog(),
         };
         foreach (var own in new[] { files.Member, files.Peers, files.At("etcd.env") }.Where(File.Exists))
             parts[Path.GetFileName(own)] = await File.ReadAllTextAsync(own, call.Cancel);
@@ -60,16 +58,6 @@ internal static partial class SupportBundle
             foreach (var (_, value) in WebhookOptions.Headers(channel).Where(h => h.Value.Length > 3)) yield return value;
             foreach (var argument in channel.List("command").Skip(1).Where(a => !a.StartsWith('-') || a.Length > 2)) yield return argument;
         }
-    }
-
-    private static string ReadLog(CommandContext call)
-    {
-        var program = call.Terminal.Host.At("/usr/bin/journalctl");
-        if (!File.Exists(program)) return "journalctl is not installed\n";
-        string[] arguments = ["--no-pager", "--utc", "--lines=5000", "--unit=actorha-agent", "--unit=actorha-etcd"];
-        var run = new ProcessRunner(LogTimeout).Run(new ProcessStartInfo(program, arguments), call.Cancel);
-        call.Cancel.ThrowIfCancellationRequested();
-        return run.ReadOutput();
     }
 
     /// <summary>A value after a name such as <c>passwd=</c> in a VM's definition: quoted in any of the usual ways, or bare.</summary>

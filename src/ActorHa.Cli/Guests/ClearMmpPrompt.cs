@@ -15,18 +15,19 @@ internal static class ClearMmpPrompt
     /// <param name="config">The configuration's hosts and policies.</param>
     /// <param name="answers">Asks the person.</param>
     /// <param name="note">Is given the proposal if nobody can be asked.</param>
-    public static string Offer(string text, ClusterConfig config, InitAnswers answers, Action<string> note)
+    /// <param name="given">The answer, if an option has given one.</param>
+    public static string Offer(string text, ClusterConfig config, InitAnswers answers, Action<string> note, string? given = null)
     {
         var hasDevice = config.Hosts.Values.Any(host => !host.Fencing.IsEmpty);
         if (config.Policies.ClearMmp || !hasDevice) return text;
-        if (!answers.Asks)
+        if (!answers.Asks && given is null)
         {
             note($"{Price} To accept that, run actorha config set policies.clear-mmp=yes");
             return text;
         }
 
         answers.Explain(Price);
-        var isWanted = answers.YesOrNo(null, "clear-mmp", "Set clear-mmp for all containers", usual: false);
+        var isWanted = answers.YesOrNo(given, "--clear-mmp", "Set clear-mmp for all containers", usual: false);
         return isWanted ? ConfigEdits.SetKey(text, "policies.clear-mmp", "yes") : text;
     }
 }

@@ -13,13 +13,13 @@ namespace ActorHa.Cli.Guests;
 /// </summary>
 internal static class JoinDomainOffer
 {
-    public static async Task MakeAsync(CommandContext call, string host)
+    public static async Task MakeAsync(CommandContext call, string host, bool? answer = null)
     {
         var folder = call.Terminal.Host.At("/etc/libvirt/qemu");
         if (!Directory.Exists(folder)) return;
         try
         {
-            var session = new TerminalOperatorSession(call);
+            var session = new TerminalOperatorSession(call, yes: answer == true);
             var (current, known) = (await CurrentConfig.GetAsync(session), await GuestList.GetAsync(call));
             var taken = known.Where(guest => guest.Managed).Select(guest => guest.Key).ToHashSet();
             var found = LibvirtFolder.Definitions(folder).Select(file => Read(call, file))
@@ -30,7 +30,7 @@ internal static class JoinDomainOffer
             call.Terminal.Out.WriteLine(Terminal.Plain($"This host has unmanaged domains: {names}."));
             var add = new AddGuestsOperation(session) { AlwaysAsks = true };
             List<ListedGuestDto> running = [.. found.Keys.Where(guest => guest.Running)];
-            var isOffered = call.Terminal.InputIsTerminal && running.Count > 0;
+            var isOffered = (answer ?? call.Terminal.InputIsTerminal) && running.Count > 0;
             var isAdded = isOffered
                 && await add.AddAsync(current, known, running, guest => Task.FromResult(found[guest])) == ConfigChangeOutcome.Done;
             if (isAdded && running.Count == found.Count) return;

@@ -7,6 +7,7 @@ using ActorHa.Drivers.Fencing.Watchdog;
 using ActorHa.Drivers.Hypervisors;
 using ActorHa.Ports;
 using ActorHa.Setup;
+using ActorHa.Setup.Services;
 using ActorHa.Setup.Watchdogs;
 
 namespace ActorHa.Cli.Recovery;
@@ -86,16 +87,16 @@ internal sealed class ForcedMemberRemoval(CommandContext call, SetupMachine mach
     {
         try
         {
-            machine.Systemctl("stop", SetupMachine.Agent);
+            machine.Services.Halt(MemberServices.Agent);
             await others.RequireSilenceAsync(config.Timers);
         }
         catch
         {
-            machine.Run("systemctl", "start", "--no-block", SetupMachine.Agent);
+            machine.Services.TryStart(MemberServices.Agent);
             throw;
         }
 
-        machine.Systemctl("disable", SetupMachine.Agent);
+        machine.Services.Disable(MemberServices.Agent);
     }
 
     private async Task ReleaseHostAsync(MemberSettings settings, ClusterState state)

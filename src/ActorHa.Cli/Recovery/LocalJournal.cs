@@ -7,6 +7,7 @@ using ActorHa.Drivers.Journal.Etcd;
 using ActorHa.Ports;
 using ActorHa.Setup;
 using ActorHa.Setup.Secrets;
+using ActorHa.Setup.Services;
 
 namespace ActorHa.Cli.Recovery;
 
@@ -95,7 +96,7 @@ internal sealed class LocalJournal(CommandContext call, SetupMachine machine, Me
     private void CopyDataDirectory()
     {
         Delete(Copy);
-        machine.Systemctl("stop", SetupMachine.Etcd);
+        machine.Services.Halt(MemberServices.Etcd);
         try
         {
             UndoHalfReplacement();
@@ -108,7 +109,7 @@ internal sealed class LocalJournal(CommandContext call, SetupMachine machine, Me
         }
         finally
         {
-            machine.Run("systemctl", "start", "--no-block", SetupMachine.Etcd);
+            machine.Services.TryStart(MemberServices.Etcd);
         }
     }
 

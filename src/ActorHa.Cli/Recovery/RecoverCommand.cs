@@ -5,6 +5,7 @@ using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
+using ActorHa.Setup.Services;
 using VmState = ActorHa.Ports.Api.VmState;
 
 namespace ActorHa.Cli.Recovery;
@@ -61,8 +62,8 @@ internal sealed class RecoverCommand(CommandContext call, SetupMachine machine)
         machine.Print("Checking once more that no other member is there.");
         try
         {
-            machine.Systemctl("stop", SetupMachine.Agent);
-            machine.Systemctl("stop", SetupMachine.Etcd);
+            machine.Services.Halt(MemberServices.Agent);
+            machine.Services.Halt(MemberServices.Etcd);
             await Task.WhenAll(others.RequireSilenceAsync(config.Timers), others.RequireNoneOnAsync(config));
 
             // The lost members must still get this host's heartbeats, but the agent must never use their etcd.
@@ -72,7 +73,8 @@ internal sealed class RecoverCommand(CommandContext call, SetupMachine machine)
         finally
         {
             journal.Discard();
-            machine.Run("systemctl", "start", "--no-block", SetupMachine.Etcd, SetupMachine.Agent);
+            machine.Services.TryStart(MemberServices.Etcd);
+            machine.Services.TryStart(MemberServices.Agent);
         }
     }
 

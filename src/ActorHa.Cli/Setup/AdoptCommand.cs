@@ -5,6 +5,7 @@ using ActorHa.Configuration;
 using ActorHa.Hocon;
 using ActorHa.Hooks;
 using ActorHa.Setup;
+using ActorHa.Setup.Services;
 
 namespace ActorHa.Cli.Setup;
 
@@ -42,9 +43,8 @@ internal sealed class AdoptCommand(CommandContext call, SetupMachine machine)
             File.CreateSymbolicLink(_host.At(OldProgram), Program);
         }
 
-        machine.Systemctl("daemon-reload");
-        machine.Systemctl("reenable", SetupMachine.Etcd, SetupMachine.Agent);
-        machine.Systemctl("restart", SetupMachine.Agent);
+        new SystemdServices(call.Terminal.Host).ReloadUnits();
+        machine.Services.Restart(MemberServices.Agent, waits: true);
         await machine.StartAgentAsync();
         var code = ExitCodes.Ok;
         foreach (var hook in AllHooks.Of(_host).Where(hook => hook.IsHere && hook.Look(null).IsInstalled))

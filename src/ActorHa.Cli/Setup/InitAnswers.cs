@@ -54,6 +54,15 @@ internal sealed record InitOptions
     /// <summary>Whether the hosts mask systemd's sleep targets: yes or no.</summary>
     public string? DisableSleep { get; init; }
 
+    /// <summary>Whether containers fail over without ext4's wait: yes or no.</summary>
+    public string? ClearMmp { get; init; }
+
+    /// <summary>As <c>NAME=FILE</c>, for a device whose password differs from the others'.</summary>
+    public IReadOnlyList<string> SecretFiles { get; init; } = [];
+
+    /// <summary>The tokens and the dashboard's password are only in the result, and not in the messages.</summary>
+    public bool Json { get; init; }
+
     public bool Yes { get; init; }
 }
 

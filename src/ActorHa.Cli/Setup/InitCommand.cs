@@ -5,6 +5,7 @@ using ActorHa.Configuration;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
+using ActorHa.Setup.Services;
 
 namespace ActorHa.Cli.Setup;
 
@@ -13,14 +14,18 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
 {
     private readonly SetupFiles _files = machine.Files;
     private IReadOnlyList<FindingDto>? _deviceFaults;
+    private string? _dashboardPassword;
+    private bool _hasApplied;
 
-    public async Task<int> RunAsync(InitOptions options)
+    /// <summary>Null if the operator does not confirm.</summary>
+    public async Task<SetupResult?> RunAsync(InitOptions options)
     {
         using var held = machine.Lock();
         if (File.Exists(_files.Member)) Continue();
-        else if (!await InstallAsync(options)) return ExitCodes.Bad;
+        else if (!await InstallAsync(options)) return null;
         var settings = machine.Settings();
-        if (settings.Role == MemberRole.Host) RemainingSetupSteps.DisableSleep(call.Terminal, mayAsk: false);
+        var wasRunning = machine.Services.IsActive(MemberServices.Etcd) && machine.Services.IsActive(MemberServices.Agent);
+        var hasMasked = settings.Role == MemberRole.Host && RemainingSetupSteps.DisableSleep(call.Terminal, mayAsk: false);
         using var etcd = EtcdAdmin.Of(settings);
         var members = await StartEtcdAsync(etcd, MemberAddress.AllOf(settings)[0]);
         machine.Print("Starting the agent.");
@@ -30,22 +35,32 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         await machine.EnableHookAsync(settings);
         File.Delete(_files.At(BackupGuestsFile.Name));
         var missing = MemberAddress.AllOf(settings).Where(m => members.All(voter => voter.IsLearner || voter.Name != m.Name)).ToList();
+        var isChanged = !wasRunning || hasMasked || _hasApplied || missing.Count > 0;
+        var result = new SetupResult(settings.Cluster, settings.Name.Value, isChanged) { DashboardPassword = _dashboardPassword };
         if (missing.Count == 0)
         {
             machine.Print($"All members of {settings.Cluster} have joined: see actorha status.");
-            return ExitCodes.Ok;
+            return result;
         }
 
         machine.Print($"{settings.Cluster} is set up in observe mode, which touches no guest. Its configuration is {_files.Cluster}.");
         if (settings.Dashboard?.Url is { } url) machine.Print($"The dashboard is at {url}");
-        foreach (var member in missing) await machine.PrintTokenAsync(settings, member, config.Witnesses.Contains(new(member.Name)));
+        List<IssuedToken> tokens = [];
+        foreach (var member in missing)
+            tokens.Add(await machine.IssueTokenAsync(settings, member, config.Witnesses.Contains(new(member.Name))));
+        if (!options.Json) tokens.ForEach(machine.Print);
         call.Terminal.Out.WriteLine();
         machine.Print("Then run actorha doctor. When you are ready, actorha protect ends observe mode and protects the guests.");
         foreach (var line in InitWatchdogQuestion.NextSteps(config)) machine.Print(line);
         AdviseOnProxmox(missing.Find(member => config.Witnesses.Contains(new(member.Name))));
         await machine.PrintRemainingAsync(settings, config, _deviceFaults);
-        return ExitCodes.Ok;
+        return result with { Tokens = tokens };
     }
+
+    /// <summary>etcd joins a cluster of its own version, or of the one before. Debian 12 has 3.4, and Debian 13 has 3.5.</summary>
+    internal static string? WitnessAdvice(Version? etcd) => etcd is null
+        ? null
+        : $"The witness needs the package on Debian {(etcd.Minor < 5 ? "12 or 13" : "13")}, or any Linux with Docker or Podman.";
 
     private void Continue()
     {
@@ -65,6 +80,7 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         var saved = options.Config is { } file ? BackupGuestsFile.Beside(file) : null;
         var users = options.Config is null ? null : BackupFile.Read<DashboardUserCommand>(options.Config, BackupFile.Users);
         foreach (var line in BackupGuestsFile.Describe(saved ?? [])) machine.Print(line);
+        if (WitnessAdvice(machine.EtcdVersion()) is { } advice) machine.Print(advice);
         var dialog = new InitDialog(call.Terminal, options, new InitAnswers(call.Terminal, call.Terminal.InputIsTerminal && !options.Yes))
         {
             Obstacles = chosen => machine.Obstacles(chosen.Self, chosen.IsWitness, chosen.HasDashboard),
@@ -94,7 +110,9 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         else SetupFiles.WritePrivate(_files.At(BackupFile.Users), BackupFile.Print(users));
         SetupFiles.WritePublic(_files.Founding, "");
         _files.Install(setup, Certificates.NewMember(setup.Authority, self.Name, self.Address, now));
-        if (dashboard is not null) machine.Print($"The dashboard's password is {dashboard}. Only its hash is kept, so note it now.");
+        _dashboardPassword = dashboard;
+        if (dashboard is not null && !options.Json)
+            machine.Print($"The dashboard's password is {dashboard}. Only its hash is kept, so note it now.");
         _deviceFaults = choices.DeviceFaults;
         return true;
     }
@@ -104,9 +122,8 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         machine.Print("Starting etcd.");
         string[] alone = [$"{self.Name}={self.EtcdPeer}"];
         if (File.Exists(_files.Founding)) _files.WriteEtcd(self, alone, foundsCluster: true);
-        machine.Systemctl("enable", "--now", SetupMachine.Etcd);
-        var members =
-            await machine.RetryAsync($"etcd does not start (journalctl -u {SetupMachine.Etcd})", () => etcd.ListAsync(call.Cancel));
+        machine.Services.Enable(MemberServices.Etcd);
+        var members = await machine.RetryAsync($"etcd does not start ({machine.EtcdLog})", () => etcd.ListAsync(call.Cancel));
         if (!File.Exists(_files.Founding)) return members;
         _files.WriteEtcd(self, alone, foundsCluster: false);
         File.Delete(_files.Founding);
@@ -124,6 +141,7 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
             SavedGuests = BackupGuestsFile.Beside(_files.Cluster),
         };
         var result = await call.Agent.PostAsync(ApiContract.ConfigApply, command, call.Cancel);
+        _hasApplied = true;
         return result.Accepted ? config : throw new SetupException(result.Because);
     }
 

@@ -140,6 +140,7 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
     private Dictionary<string, string> Passwords(ClusterConfig cluster)
     {
         Dictionary<string, string> passwords = [];
+        var named = NamedFiles(cluster);
         foreach (var (device, config) in cluster.Devices)
         {
             foreach (var name in DeviceSecrets.Of(device, config))
@@ -147,13 +148,29 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
                 var kept = _files.PasswordFile(name);
                 // The password that is given is that of all devices, except further ones of a configuration that have their own file.
                 var hasOwn = passwords.Count > 0 && options.Config is not null && File.Exists(kept);
-                var file = options.PasswordFile is { } given && !hasOwn ? given : kept;
-                if (file != kept && !File.Exists(file)) throw new BadRequestException($"--fence-password-file: there is no file {file}");
+                var file = named.GetValueOrDefault(name) ?? (options.PasswordFile is { } given && !hasOwn ? given : kept);
+                var option = named.ContainsKey(name) ? "--secret-file" : "--fence-password-file";
+                if (file != kept && !File.Exists(file)) throw new BadRequestException($"{option}: there is no file {file}");
                 passwords[name] = Checked(name, File.Exists(file) ? File.ReadAllText(file).TrimEnd('\r', '\n') : Typed(name, kept), config);
             }
         }
 
         return passwords;
+    }
+
+    /// <summary>The files of <c>--secret-file</c>, by the names of their passwords.</summary>
+    private Dictionary<string, string> NamedFiles(ClusterConfig cluster)
+    {
+        var names = cluster.Devices.SelectMany(device => DeviceSecrets.Of(device.Key, device.Value)).ToList();
+        Dictionary<string, string> files = new(StringComparer.OrdinalIgnoreCase);
+        foreach (var given in options.SecretFiles)
+        {
+            if (given.Split('=', 2) is not [var name, var file] || !names.Contains(name, files.Comparer))
+                throw new BadRequestException($"--secret-file: expected NAME=FILE, with one of the names {string.Join(", ", names)}");
+            files[name] = file;
+        }
+
+        return files;
     }
 
     /// <summary>Generated devices share one answer, unless the person has asked for all questions.</summary>

@@ -42,9 +42,16 @@ internal sealed class InitMemberQuestions(InitOptions options, InitAnswers answe
         if (named.Count < 2) named.Add(answers.Get(null, "--host", $"The second host ({Form})", null, WhyNoMember));
         var witness = Witness(named.Count + (lacksSelf ? 1 : 0), nodes, witnessName);
         if (witness is not null && nodes.Contains(witness.Name)) named.RemoveAll(host => NameOf(host) == witness.Name);
-        List<MemberAddress> hosts = [.. named.Select(host => Member(host, "--host", witness?.Address))];
-        if (lacksSelf) hosts.Insert(0, Self([.. new[] { witness, hosts[0] }.OfType<MemberAddress>().Select(member => member.Address)]));
-        if (witness is not null) CheckNetwork(hosts, witness);
+        // With their addresses in a tunnel, the hosts would lose each other whenever the witness's line fails.
+        var isBehindTunnel = witness is not null && _network.InTunnels.Contains(_network.SourceTo(witness.Address));
+        var guide = isBehindTunnel ? null : witness;
+        List<MemberAddress> hosts = [.. named.Select(host => Member(host, "--host", guide?.Address))];
+        if (lacksSelf) hosts.Insert(0, Self([.. new[] { guide, hosts[0] }.OfType<MemberAddress>().Select(member => member.Address)]));
+        if (guide is not null) CheckNetwork(hosts, guide);
+        if (isBehindTunnel)
+            Notes.Add(
+                $"{witness!.Name} is behind a tunnel, and accepts each host only from the address above. Give each host a route such as "
+                + $"ip route replace {witness.Address} dev TUNNEL src ADDRESS (docs/witness.md)");
         return (hosts, witness);
     }
 

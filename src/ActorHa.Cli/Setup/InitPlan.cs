@@ -49,15 +49,31 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
             each.Watchdog = NewSiteSettings.Fit(Generated(Print()), new(each.Name), each.Watchdog!);
         var text = Print();
 
+        var roundTrip = witness is null ? null : answers.Network.RoundTripTo(witness.Address);
+        var isDistant = roundTrip > WitnessDistance.Near;
+        if (isDistant) text += AllowForDistance(Generated(text).Timers, roundTrip!.Value, choices.Notes);
         const string share = "Give the witness the fence passwords";
         var hasChoice = witness is not null && draft.Devices.Count > 0;
-        if (hasChoice && !answers.AssumeYesOrNo(options.WitnessFences, "--witness-fences", share, usual: true))
+        if (hasChoice && !answers.AssumeYesOrNo(options.WitnessFences, "--witness-fences", share, usual: !isDistant))
             text += "\ncluster.policies.witness-fences = no\n";
-        if (draft.HasClearableMmp && !options.NoVms) text = ClearMmpPrompt.Offer(text, Generated(text), answers, choices.Notes.Add);
+        if (options.ClearMmp is not null || (draft.HasClearableMmp && !options.NoVms))
+            text = ClearMmpPrompt.Offer(text, Generated(text), answers, choices.Notes.Add, options.ClearMmp);
         text += InitNotifyQuestion.Ask(host, isProxmox, options, answers);
         var notes = report.Findings.Where(f => !options.NoVms && f.Fate is ImportFindingKind.Unsafe or ImportFindingKind.LeftOut)
             .Select(f => f.Text);
         return new(text, Generated(text), members, [.. choices.Notes, .. notes]);
+    }
+
+    /// <summary>The lines for a distant witness.</summary>
+    private static string AllowForDistance(Timers timers, TimeSpan roundTrip, List<string> notes)
+    {
+        var measured = $"the round trip to the witness takes {roundTrip.TotalMilliseconds:0} ms";
+        notes.Add(roundTrip > WitnessDistance.Limit
+            ? $"{measured}, and only {Units.Print(WitnessDistance.Limit)} are supported: choose a nearer machine"
+            : $"{measured}. The timers allow for that, and a failover takes a few seconds longer (docs/witness.md)");
+        // The margin keeps a slightly longer measurement by the agent from becoming a finding of doctor.
+        var lines = NewSiteKeys.ForDistance(timers, roundTrip * 1.25).Select(each => $"cluster.{each.Key} = {each.Value}\n");
+        return $"\n# Lengthened because {measured}.\n{string.Concat(lines)}";
     }
 
     private static (ClusterDraft, ImportReport) ReadProxmox(LocalMachine host, string? witness)

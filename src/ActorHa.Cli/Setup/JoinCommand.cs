@@ -6,6 +6,7 @@ using ActorHa.Ports.Api;
 using ActorHa.Setup;
 using ActorHa.Setup.Checks;
 using ActorHa.Setup.Joining;
+using ActorHa.Setup.Services;
 
 namespace ActorHa.Cli.Setup;
 
@@ -22,20 +23,28 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
     private readonly SetupFiles _files = machine.Files;
     private (string Id, long Since) _otherLearner = ("", 0);
 
-    public async Task<int> RunAsync(string text)
+    /// <summary>The answer to the question about sleep; null = as chosen for the cluster, or ask.</summary>
+    public bool? DisablesSleep { get; init; }
+
+    /// <summary>Whether this host's running libvirt domains are added; null = ask.</summary>
+    public bool? AddsVms { get; init; }
+
+    public async Task<SetupResult?> RunAsync(string text)
     {
-        var token = JoinToken.Parse(text);
+        // init issues no token for a member that has its vote, so a script has none with which to finish that join.
+        var hasItsFiles = File.Exists(_files.Member) && File.Exists(_files.Joining) && !File.Exists(_files.Rejoining);
+        var token = hasItsFiles && string.IsNullOrWhiteSpace(text) ? null : JoinToken.Parse(text);
         using var held = machine.Lock();
         var former = File.Exists(_files.Member) ? machine.Settings() : null;
-        if (former is null || !Belongs(former, token)) await InstallAsync(new JoinClient(token), former);
+        if (token is not null && (former is null || !Belongs(former, token))) await InstallAsync(new JoinClient(token), former);
         var settings = machine.Settings();
         if (!File.Exists(_files.Joining))
         {
             machine.Print($"This machine is already {settings.Name} of {settings.Cluster}.");
-            return ExitCodes.Ok;
+            return new(settings.Cluster, settings.Name.Value, Changed: false);
         }
 
-        if (settings.Role == MemberRole.Host) RemainingSetupSteps.DisableSleep(call.Terminal, mayAsk: true);
+        if (settings.Role == MemberRole.Host) RemainingSetupSteps.DisableSleep(call.Terminal, mayAsk: true, DisablesSleep);
         WarnOfFirewall(settings);
         using var etcd = EtcdAdmin.Of(settings);
         var voters = await JoinEtcdAsync(etcd, MemberAddress.AllOf(settings)[0]);
@@ -46,9 +55,9 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
         await machine.EnableHookAsync(settings);
         File.Delete(_files.Joining);
         machine.Print($"{settings.Name} has joined {settings.Cluster}.");
-        var issuer = MemberAddress.AllOf(settings).FirstOrDefault(member => member.Address.Equals(token.Server))?.Name ?? $"{token.Server}";
+        var issuer = MemberAddress.AllOf(settings).FirstOrDefault(member => member.Address.Equals(token?.Server))?.Name ?? "the others";
         if (settings.Dashboard?.Url is { } url) machine.Print($"Its dashboard is at {url} and has the same password as that of {issuer}.");
-        if (settings.Role == MemberRole.Host) await Guests.JoinDomainOffer.MakeAsync(call, settings.Name.Value);
+        if (settings.Role == MemberRole.Host) await Guests.JoinDomainOffer.MakeAsync(call, settings.Name.Value, AddsVms);
         var missing = status.Members.Select(m => m.Name).Except(voters.Select(m => m.Name)).ToList();
         if (missing.Count > 0) machine.Print($"Still to join: {string.Join(", ", missing)}.");
         else if (status.Observing)
@@ -57,7 +66,7 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
         var current =
             await machine.RetryAsync("the agent does not answer", () => call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel));
         if (ClusterConfigReader.Parse(current.Text).Config is { } config) await machine.PrintRemainingAsync(settings, config, null);
-        return ExitCodes.Ok;
+        return new(settings.Cluster, settings.Name.Value, Changed: true);
     }
 
     /// <summary>Before etcd starts, which would wait for minutes behind a firewall. The configuration is not known yet.</summary>
@@ -151,7 +160,7 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
     {
         machine.Print("Starting etcd.");
         var isStarted = false;
-        return await machine.RetryAsync<IReadOnlyList<EtcdMember>>($"etcd cannot join (journalctl -u {SetupMachine.Etcd})", async () =>
+        return await machine.RetryAsync<IReadOnlyList<EtcdMember>>($"etcd cannot join ({machine.EtcdLog})", async () =>
         {
             var members = await etcd.ListAsync(call.Cancel);
             var own = members.FirstOrDefault(m => m.PeerUrl == self.EtcdPeer);
@@ -165,7 +174,7 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
             if (!isStarted)
             {
                 _files.WriteEtcd(self, members.Select(m => $"{(m == own ? self.Name : m.Name)}={m.PeerUrl}"), foundsCluster: false);
-                machine.Systemctl("enable", "--now", SetupMachine.Etcd);
+                machine.Services.Enable(MemberServices.Etcd);
                 isStarted = true;
             }
 
@@ -187,7 +196,7 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
         }
 
         // The directory did not exist when this join began: what it holds belongs to a learner that was removed.
-        machine.Systemctl("stop", SetupMachine.Etcd);
+        machine.Services.Halt(MemberServices.Etcd);
         if (Directory.Exists(_files.EtcdData)) Directory.Delete(_files.EtcdData, recursive: true);
         await etcd.AddLearnerAsync(self.EtcdPeer, call.Cancel);
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
@@ -18,9 +19,19 @@ internal sealed record LocalNetwork(
 {
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(0.5);
+
+    /// <summary>Measures the round trip to an address; null if nothing answers there.</summary>
+    public Func<IPAddress, TimeSpan?> RoundTripTo { get; init; } = _ => null;
+
+    /// <summary>This machine's addresses on interfaces without a MAC address, such as those of WireGuard and OpenVPN.</summary>
+    public IReadOnlyList<IPAddress> InTunnels { get; init; } = [];
+
     public static LocalNetwork OfThisMachine()
     {
-        var own = NetworkInterface.GetAllNetworkInterfaces()
+        var cards = NetworkInterface.GetAllNetworkInterfaces();
+        var tunnels = cards.Where(card => card.GetPhysicalAddress().GetAddressBytes().Length == 0);
+        var own = cards
             .SelectMany(card => card.GetIPProperties().UnicastAddresses)
             .Where(unicast => !IPAddress.IsLoopback(unicast.Address) && !unicast.Address.IsIPv6LinkLocal);
         Dictionary<string, IReadOnlyList<IPAddress>> known = [];
@@ -28,7 +39,11 @@ internal sealed record LocalNetwork(
             SetupMachine.Name,
             [.. own.Select(unicast => (unicast.Address, unicast.PrefixLength))],
             AskKernel,
-            name => known.TryGetValue(name, out var addresses) ? addresses : known[name] = AskResolver(name));
+            name => known.TryGetValue(name, out var addresses) ? addresses : known[name] = AskResolver(name))
+        {
+            RoundTripTo = Measure,
+            InTunnels = [.. tunnels.SelectMany(card => card.GetIPProperties().UnicastAddresses).Select(unicast => unicast.Address)],
+        };
     }
 
     /// <summary>The address that a text is, or the addresses of the host that it names, IPv4 first.</summary>
@@ -78,6 +93,29 @@ internal sealed record LocalNetwork(
         {
             return null;
         }
+    }
+
+    /// <summary>The shortest of some attempts to connect. Nothing listens there yet, but a refusal takes one round trip too.</summary>
+    private static TimeSpan? Measure(IPAddress to) =>
+        Enumerable.Range(0, 5).Select(_ => TimeConnection(to)).TakeWhile(time => time is not null).Min();
+
+    private static TimeSpan? TimeConnection(IPAddress to)
+    {
+        using var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };
+        try
+        {
+            socket.Connect(to, ActorHa.Setup.MemberAddress.EtcdPeerPort);
+        }
+        catch (SocketException e)
+        {
+            if (e.SocketErrorCode != SocketError.WouldBlock) return null;
+        }
+
+        var began = Stopwatch.GetTimestamp();
+        if (!socket.Poll(ConnectTimeout, SelectMode.SelectWrite)) return null;
+        var time = Stopwatch.GetElapsedTime(began);
+        var result = (SocketError)(int)socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
+        return result is SocketError.Success or SocketError.ConnectionRefused ? time : null;
     }
 
     private static IPAddress[] AskResolver(string name)

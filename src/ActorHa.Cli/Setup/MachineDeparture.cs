@@ -4,6 +4,7 @@ using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
+using ActorHa.Setup.Services;
 
 namespace ActorHa.Cli.Setup;
 
@@ -20,7 +21,7 @@ internal sealed class MachineDeparture(CommandContext call, SetupMachine machine
     /// <summary>Without its agent, a VM that the cluster manages would run unwatched, and an armed watchdog would reset the host.</summary>
     public async Task CheckAsync()
     {
-        if (machine.Run("systemctl", "is-active", "--quiet", SetupMachine.Agent) is not null) return;
+        if (!machine.Services.IsActive(MemberServices.Agent)) return;
         var (status, site) = await MemberReportQuery.WithStatusAsync(call);
         var running = site?.Members.FirstOrDefault(m => m.Name == status.Member)?.Word?.Vms ?? [];
         if (running.Count > 0 && !status.Observing)
@@ -38,7 +39,7 @@ internal sealed class MachineDeparture(CommandContext call, SetupMachine machine
     public int Leave(MemberSettings settings)
     {
         SetupFiles.WritePublic(_files.Leaving, "");
-        machine.Systemctl("disable", "--now", SetupMachine.Agent);
+        machine.Services.Disable(MemberServices.Agent);
         // After a boot, a hook would wait for an agent that no longer starts. One that still ran could install it again.
         foreach (var hook in Hooks.AllHooks.Of(call.Terminal.Host).Where(hook => hook.IsHere))
             foreach (var trouble in hook.Off().Trouble) machine.Print(trouble);
@@ -49,7 +50,7 @@ internal sealed class MachineDeparture(CommandContext call, SetupMachine machine
     public async Task<int> LeaveExcludedAsync(MemberSettings settings)
     {
         await CheckAsync();
-        machine.Systemctl("disable", "--now", SetupMachine.Agent);
+        machine.Services.Disable(MemberServices.Agent);
         if (settings.Role != MemberRole.Host) return Finish(settings);
         foreach (var line in new ExcludedDomains(call.Terminal.Host, settings).Undefine()) machine.Print(line);
         SetupFiles.WritePublic(_files.At("hook-kept"), "The package's removal disables the hook.\n");
@@ -60,8 +61,8 @@ internal sealed class MachineDeparture(CommandContext call, SetupMachine machine
     /// <summary>Stops the services, and puts aside what ties the machine to its former journal. Its settings and history stay.</summary>
     public void RetireJournal(MemberSettings settings)
     {
-        machine.Systemctl("disable", "--now", SetupMachine.Agent);
-        machine.Systemctl("disable", "--now", SetupMachine.Etcd);
+        machine.Services.Disable(MemberServices.Agent);
+        machine.Services.Disable(MemberServices.Etcd);
         if (Directory.Exists(_files.EtcdData)) Directory.Move(_files.EtcdData, _files.EtcdData + _suffix);
         PutAside(Path.Combine(settings.StateDir, "seen-head"), new MemberRecords(settings.StateDir).OtherAuthorityFile, _files.Cluster);
     }
@@ -76,7 +77,8 @@ internal sealed class MachineDeparture(CommandContext call, SetupMachine machine
         machine.Print($"{settings.Name} has left {settings.Cluster}. Its own settings are kept in {_files.Member}{_suffix}.");
         if (settings.Copy is { Enabled: true, PostgreSql: null })
             machine.Print($"Its history stays in {settings.StateDir}/history.db. A new cluster sets that aside as history-DATE.db.");
-        machine.Print("The package can be removed: apt-get purge actorha");
+        machine.Print(
+            machine.IsContainer ? "The container and its volume can be removed." : "The package can be removed: apt-get purge actorha");
         return ExitCodes.Ok;
     }
 

@@ -5,6 +5,7 @@ using ActorHa.Core;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
 using ActorHa.Setup.Joining;
+using ActorHa.Setup.Services;
 
 namespace ActorHa.Cli.Setup;
 
@@ -33,7 +34,7 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
     {
         if (!File.Exists(_files.Member)) return ExitCodes.Ok;
         // A member that was installed by hand, and never adopted, does not use the package.
-        var unit = call.Terminal.Host.At($"/etc/systemd/system/{SetupMachine.Agent}.service");
+        var unit = call.Terminal.Host.At($"/etc/systemd/system/{MemberServices.Agent}.service");
         if (File.Exists(unit) && !File.ReadLines(unit).Any(line => line.StartsWith(PackagedAgent, StringComparison.Ordinal)))
             return ExitCodes.Ok;
         var name = MemberSettingsReader.Load(_files.Member).Settings?.Name.Value ?? "NAME";
@@ -60,7 +61,7 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
             await ApplyAsync(current, isWitness ? ConfigEdits.AddWitness(current.Text, name) : WithHost(current, config, name, wanted));
         }
 
-        await machine.PrintTokenAsync(settings, member, isWitness);
+        machine.Print(await machine.IssueTokenAsync(settings, member, isWitness));
         return ExitCodes.Ok;
     }
 
@@ -87,7 +88,7 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
         if (machine.IsProxmox)
             foreach (var line in ProxmoxReplacement.Steps(call.Terminal.Host, MemberAddress.AllOf(settings)[0], member, isWitness))
                 machine.Print(line);
-        await machine.PrintTokenAsync(settings, member, isWitness);
+        machine.Print(await machine.IssueTokenAsync(settings, member, isWitness));
         return ExitCodes.Ok;
     }
 

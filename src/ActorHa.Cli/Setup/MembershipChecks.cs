@@ -16,7 +16,8 @@ internal static class MembershipChecks
                 + $"if that machine is gone, run actorha member replace {namesake.Name} on another member";
         var (have, need) = ($"{own.Major}.{own.Minor}", $"{cluster.Major}.{cluster.Minor}");
         if (own.Major == cluster.Major && own.Minor - cluster.Minor is 0 or 1) yield break;
-        yield return $"this machine has etcd {have}, and the cluster works with {need}: install the Debian release that the others have";
+        yield return $"this machine has etcd {have}, and the cluster works with {need}: "
+            + "install the Debian release that the others have, or run the witness in a container (docs/witness.md)";
     }
 
     /// <summary>The reason why the cluster would have no majority without this member's vote.</summary>

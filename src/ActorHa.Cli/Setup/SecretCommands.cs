@@ -85,7 +85,7 @@ internal sealed class SecretCommands(CommandContext call, SetupMachine machine)
         }
 
         throw new SetupException(
-            $"not finished: {said}.\nIt continues by itself once all members are up; journalctl -u {SetupMachine.Agent} there says what is "
+            $"not finished: {said}.\nIt continues by itself once all members are up; the agent's log there says what is "
             + "missing. If a machine is gone for good, run actorha member replace NAME");
     }
 }

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using System.Text.Json;
 using ActorHa.Cli.Commands;
 using ActorHa.Hocon;
+using ActorHa.Import;
 using ActorHa.Setup;
 
 namespace ActorHa.Cli.Setup;
@@ -26,28 +28,32 @@ internal sealed class SetupCommands(Action<Command, Func<CommandContext, ParseRe
         var hook = Text("--hook", "ANSWER", "Install Proxmox VE's hook on the hosts when observe mode ends: yes (default) or no");
         var dashboard = Text("--dashboard", "ANSWER", "Serve the dashboard on every member: yes, or no (default with --yes)");
         var sleep = Text("--disable-sleep", "ANSWER", "Mask systemd's sleep targets on each host: yes, or no (default with --yes)");
-        var fences = Text("--witness-fences", "ANSWER", "Give the witness the fence passwords: yes (default) or no");
+        var fences = Text("--witness-fences", "ANSWER", "Give the witness the fence passwords: yes (default in a LAN) or no");
         var notify = Text("--notify", "TARGET", $"Where notifications go: {InitNotifyQuestion.Form} (default on Proxmox VE: local-mail)");
         var server = Text("--mail-server", "HOST:PORT", "The mail server for that address");
+        var clearMmp = Text("--clear-mmp", "ANSWER", "Let containers fail over without ext4's wait: yes, or no (default)");
+        var secrets = Texts("--secret-file", "NAME=FILE", "File with one device's own password, such as bmc-pve2-password=FILE");
+        var json = Json();
         var adopt = new Option<bool>("--adopt") { Description = "Move this member from an installation by hand to the package" };
         var key = FileArguments.Option("--ca-key", "FILE", "With --adopt: the CA's key, to renew certificates and add members");
         var yes = Yes();
         var command = new Command("init", "Create a cluster on its first host, and print a join command for each other member")
         {
             name, hosts, witness, memory, fence, watchdog, address, user, password, plugs, config, noVms, hook, dashboard, sleep,
-            fences, notify, server, adopt, key, yes,
+            fences, notify, server, clearMmp, secrets, adopt, key, yes, json,
         };
         command.Validators.Add(result =>
         {
             bool Has(Option option) => result.GetResult(option) is { Implicit: false };
             if (Has(key) && !Has(adopt)) result.AddError("--ca-key needs --adopt");
-            Option[] generated = [name, memory, fence, watchdog, address, user, plugs, noVms, fences, notify, server];
+            if (Has(json) && Has(adopt)) result.AddError("--json cannot be used with --adopt");
+            Option[] generated = [name, memory, fence, watchdog, address, user, plugs, noVms, fences, notify, server, clearMmp];
             if (Has(config) && generated.FirstOrDefault(Has) is { } ignored)
                 result.AddError($"{ignored.Name} cannot be used with --config");
         });
         Act(command, (call, machine, parsed) => parsed.GetValue(adopt)
             ? new AdoptCommand(call, machine).RunAsync(parsed.GetValue(key), parsed.GetValue(yes))
-            : new InitCommand(call, machine).RunAsync(new InitOptions
+            : ReportAsync(call, parsed.GetValue(json), inner => new InitCommand(inner, new(inner)).RunAsync(new InitOptions
             {
                 Name = parsed.GetValue(name),
                 Hosts = parsed.GetValue(hosts) ?? [],
@@ -67,16 +73,40 @@ internal sealed class SetupCommands(Action<Command, Func<CommandContext, ParseRe
                 WitnessFences = parsed.GetValue(fences),
                 Notify = parsed.GetValue(notify),
                 MailServer = parsed.GetValue(server),
+                ClearMmp = parsed.GetValue(clearMmp),
+                SecretFiles = parsed.GetValue(secrets) ?? [],
+                Json = parsed.GetValue(json),
                 Yes = parsed.GetValue(yes),
-            }));
+            })));
         return command;
     }
 
     public Command Join()
     {
-        var token = new Argument<string>("TOKEN") { Description = "As actorha init or actorha member add has printed it" };
-        var command = new Command("join", "Make this machine a member of a cluster") { token };
-        Act(command, (call, machine, parsed) => new JoinCommand(call, machine).RunAsync(parsed.GetRequiredValue(token)));
+        var token = new Argument<string?>("TOKEN")
+        {
+            Description = "As actorha init or actorha member add has printed it",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var file = FileArguments.Option("--token-file", "FILE", "Read the token from this file; - is standard input");
+        var sleep = Text("--disable-sleep", "ANSWER", "Mask systemd's sleep targets on this host: yes or no (default: as chosen at init)");
+        var addVms = Text("--add-vms", "ANSWER", "Add this host's running libvirt domains: yes, or no (default without a terminal)");
+        var json = Json();
+        var command = new Command("join", "Make this machine a member of a cluster") { token, file, sleep, addVms, json };
+        command.Validators.Add(result =>
+        {
+            var hasToken = result.GetResult(token) is { Tokens.Count: > 0 };
+            var hasFile = result.GetResult(file) is not null;
+            if (hasToken == hasFile) result.AddError("give either TOKEN or --token-file FILE");
+        });
+        Act(command, (call, _, parsed) => ReportAsync(call, parsed.GetValue(json), inner =>
+        {
+            var answers = new InitAnswers(inner.Terminal, asks: false);
+            bool? AnswerOf(Option<string?> option) =>
+                parsed.GetValue(option) is { } given ? answers.YesOrNo(given, option.Name, "", usual: false) : null;
+            var join = new JoinCommand(inner, new(inner)) { DisablesSleep = AnswerOf(sleep), AddsVms = AnswerOf(addVms) };
+            return join.RunAsync(parsed.GetValue(token) ?? ImportFile.Read(FileArguments.PathOf(parsed.GetValue(file)!)).Text);
+        }));
         return command;
     }
 
@@ -160,6 +190,19 @@ internal sealed class SetupCommands(Action<Command, Func<CommandContext, ParseRe
         new(name) { Description = description, HelpName = form };
 
     private static Option<bool> Yes() => new("--yes") { Description = "Do not ask; use defaults for what is not given" };
+
+    private static Option<bool> Json() => new("--json") { Description = "Print the result as JSON, and all messages to standard error" };
+
+    /// <summary>Runs <c>init</c> or <c>join</c>, and prints its result.</summary>
+    private static async Task<int> ReportAsync(CommandContext call, bool json, Func<CommandContext, Task<SetupResult?>> run)
+    {
+        var terminal = call.Terminal;
+        var result = await run(json ? call with { Terminal = terminal with { Out = terminal.Error } } : call);
+        if (result is null) return ExitCodes.Bad;
+        if (json) await terminal.Out.WriteLineAsync(JsonSerializer.Serialize(result, SetupJson.Default.SetupResult));
+        else if (!result.Changed) await terminal.Out.WriteLineAsync("Nothing was changed.");
+        return ExitCodes.Ok;
+    }
 
     private void Act(Command command, Func<CommandContext, SetupMachine, ParseResult, Task<int>> run) =>
         act(command, async (call, parsed) =>

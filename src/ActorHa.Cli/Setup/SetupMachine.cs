@@ -7,13 +7,14 @@ using ActorHa.Ports.Api;
 using ActorHa.Setup;
 using ActorHa.Setup.Checks;
 using ActorHa.Setup.Joining;
+using ActorHa.Setup.Services;
 
 namespace ActorHa.Cli.Setup;
 
 /// <summary>The machine that is being set up: its checks, its services, and the waits between the steps.</summary>
 internal sealed class SetupMachine(CommandContext call)
 {
-    public const string Agent = "actorha-agent", Etcd = "actorha-etcd";
+    private const string Agent = MemberServices.Agent;
 
     /// <summary>Long enough for a Raspberry Pi with a slow SD card.</summary>
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(3);
@@ -24,6 +25,15 @@ internal sealed class SetupMachine(CommandContext call)
 
     /// <summary>The machine's files.</summary>
     public SetupFiles Files { get; } = new(call.Terminal.Host);
+
+    /// <summary>The machine's etcd and agent.</summary>
+    public IServiceControl Services { get; } = MemberServices.Of(call.Terminal.Host);
+
+    /// <summary>Where a person finds etcd's log.</summary>
+    public string EtcdLog => Services.LogHint(MemberServices.Etcd);
+
+    /// <summary>Whether it is the witness's container.</summary>
+    public bool IsContainer => WitnessContainer.IsThis(call.Terminal.Host);
 
     /// <summary>The machine's IP addresses, without loopback and link-local ones.</summary>
     public static IReadOnlyList<IPAddress> Addresses => [.. LocalNetwork.OfThisMachine().Own.Select(own => own.Address)];
@@ -45,9 +55,9 @@ internal sealed class SetupMachine(CommandContext call)
     }
 
     /// <exception cref="SetupException">The user is not root.</exception>
-    public static void RequireRoot()
+    private void RequireRoot()
     {
-        if (!Environment.IsPrivilegedProcess) throw new SetupException("only root may do this: use sudo");
+        if (!Environment.IsPrivilegedProcess && !IsContainer) throw new SetupException("only root may do this: use sudo");
     }
 
     /// <summary>Keeps two set-up commands on one machine apart.</summary>
@@ -69,11 +79,8 @@ internal sealed class SetupMachine(CommandContext call)
     /// <summary>Everything that keeps this machine from becoming that member.</summary>
     public IEnumerable<string> Obstacles(MemberAddress self, bool isWitness, bool hasDashboard)
     {
-        if (Run("systemctl", "cat", $"{Agent}.service", $"{Etcd}.service") is not null)
-            yield return "the units actorha-agent and actorha-etcd are not installed under systemd: install the actorha package";
+        foreach (var obstacle in Services.Obstacles(isWitness)) yield return obstacle;
         if (EtcdVersion() is not { } etcd || etcd < OldestEtcd) yield return "etcd 3.4 or later is missing: apt-get install etcd-server";
-        if (Run("systemctl", "is-active", "--quiet", "etcd.service") is null)
-            yield return "etcd.service is running, and needs the same ports: if nothing uses it, run systemctl mask --now etcd.service";
         if (Directory.Exists(Files.EtcdData))
             yield return $"{Files.EtcdData} holds the journal of an earlier cluster: move it away if that cluster is gone";
         if (!isWitness && IsProxmox && self.Name != Name)
@@ -81,6 +88,7 @@ internal sealed class SetupMachine(CommandContext call)
         if (!Addresses.Contains(self.Address))
         {
             yield return $"{self.Name} is to have the address {self.Address}, and this machine has {string.Join(", ", Addresses)}";
+            if (IsContainer) yield return "a container on a bridge cannot be the witness: run it on that machine with --network host";
             yield break;
         }
 
@@ -102,14 +110,6 @@ internal sealed class SetupMachine(CommandContext call)
         return Version.TryParse(line?.Split(':', '-')[1], out var version) ? new Version(version.Major, version.Minor) : null;
     }
 
-    /// <summary>Runs systemctl.</summary>
-    /// <exception cref="SetupException">The command has failed.</exception>
-    public void Systemctl(params string[] arguments)
-    {
-        call.Cancel.ThrowIfCancellationRequested();
-        if (Run("systemctl", arguments) is { } why) throw new SetupException($"systemctl {string.Join(' ', arguments)} has failed: {why}");
-    }
-
     /// <summary>Null if a program succeeds, or else what it said.</summary>
     public string? Run(string program, params string[] arguments) => call.Terminal.Host.Run(program, arguments);
 
@@ -117,8 +117,8 @@ internal sealed class SetupMachine(CommandContext call)
     /// <exception cref="SetupException">The agent does not get that far.</exception>
     public Task<StatusDto> StartAgentAsync()
     {
-        Systemctl("enable", "--now", "--no-block", Agent);
-        return RetryAsync($"the agent does not get quorum (journalctl -u {Agent})", async () =>
+        Services.Enable(Agent);
+        return RetryAsync($"the agent does not get quorum ({Services.LogHint(Agent)})", async () =>
         {
             var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
             return status.Quorate ? status : throw new SetupException(status.QuorateDetail);
@@ -152,7 +152,7 @@ internal sealed class SetupMachine(CommandContext call)
         for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < RestartsWithin; await Task.Delay(Poll, call.Cancel))
         {
             // An agent still answers for some seconds while it stops.
-            if (Run("systemctl", "is-active", "--quiet", Agent) is not null) continue;
+            if (!Services.IsActive(Agent)) continue;
             try
             {
                 if (await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel) is { Quorate: true, ConfigNumber: > 0 }) return;
@@ -164,15 +164,24 @@ internal sealed class SetupMachine(CommandContext call)
         }
     }
 
-    /// <summary>Issues a token, waits until the agent accepts it, and prints the command that uses it.</summary>
+    /// <summary>Issues a token, and waits until the agent accepts it.</summary>
     /// <exception cref="SetupException">The agent does not accept it.</exception>
-    public async Task PrintTokenAsync(MemberSettings settings, MemberAddress member, bool isWitness)
+    public async Task<IssuedToken> IssueTokenAsync(MemberSettings settings, MemberAddress member, bool isWitness)
     {
         var token = new JoinTokenStore(Files, call.Terminal.Clock).Issue(settings.Heartbeat.Listen.Address, member, isWitness);
-        await RetryAsync($"the agent accepts no joins (journalctl -u {Agent})", () => new JoinClient(token).AskAsync(call.Cancel));
+        await RetryAsync($"the agent accepts no joins ({Services.LogHint(Agent)})", () => new JoinClient(token).AskAsync(call.Cancel));
+        return new(member.Name, $"{member.Address}", isWitness, token.ToText());
+    }
+
+    /// <summary>Prints the commands that use a token.</summary>
+    public void Print(IssuedToken issued)
+    {
         Print("");
-        Print($"On {member.Name} ({member.Address}), run within {JoinTokenStore.Lifetime.TotalMinutes:0} minutes:");
-        Print($"  actorha join {token.ToText()}");
+        Print($"On {issued.Member} ({issued.Address}), run within {JoinTokenStore.Lifetime.TotalMinutes:0} minutes:");
+        Print($"  actorha join {issued.Token}");
+        if (!issued.IsWitness) return;
+        Print("or, with Docker or Podman instead of the package (docs/witness.md):");
+        foreach (var line in WitnessContainer.RunCommand(issued.Token)) Print($"  {line}");
     }
 
     /// <summary>Prints what a person must still do here. It tries the fence devices, unless their faults are known.</summary>

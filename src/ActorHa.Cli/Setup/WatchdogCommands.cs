@@ -1,6 +1,7 @@
 using ActorHa.Cli.Commands;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
+using ActorHa.Setup.Services;
 using ActorHa.Setup.Watchdogs;
 
 namespace ActorHa.Cli.Setup;
@@ -79,7 +80,7 @@ internal sealed class WatchdogCommands(CommandContext call, SetupMachine machine
     /// <summary>A host whose configured watchdog is gone loses that protection.</summary>
     private async Task RefuseWhileUsedAsync()
     {
-        if (machine.Run("systemctl", "is-active", "--quiet", SetupMachine.Agent) is not null) return;
+        if (!machine.Services.IsActive(MemberServices.Agent)) return;
         var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
         if (status.Observing || status.Members.FirstOrDefault(m => m.Name == status.Member)?.Protection?.Watchdog is null) return;
         throw new SetupException(

@@ -1,0 +1,106 @@
+using System.Runtime.Versioning;
+using ActorHa.Cli.Witness;
+using ActorHa.Setup.Services;
+using ActorHa.Testing;
+using static ActorHa.Setup.Services.MemberServices;
+
+namespace ActorHa.Cli.Tests.Setup;
+
+/// <summary><c>actorha witness run</c> with scripts as etcd, the agent and the join. ContainerWitnessTests has the image.</summary>
+[UnsupportedOSPlatform("windows")]
+public sealed class WitnessRunTests : IDisposable
+{
+    private readonly TestMachine _machine = new();
+    private readonly StringWriter _printed = new();
+    private readonly CancellationTokenSource _stop = new(TimeSpan.FromMinutes(2));
+
+    public WitnessRunTests()
+    {
+        _machine.With(WitnessContainer.Marker, "").With("/proc/mounts", "/dev/sda1 /data ext4 rw 0 0\n").With("/env", "# A=1\nNAME=a=b\n");
+        _machine.With("/service", "echo started $1 $NAME\nexec sleep 300\n");
+        foreach (var service in (string[])[Etcd, Agent])
+            _machine.With(
+                $"{UnitCommand.Folder}/{service}.service",
+                $"[Service]\nEnvironmentFile=/env\nExecStart=/bin/sh {_machine.Host.At("/service")} \\\n  --flag\n");
+    }
+
+    private IServiceControl Services => Of(_machine.Host);
+
+    public void Dispose()
+    {
+        _stop.Cancel();
+        _stop.Dispose();
+        _printed.Dispose();
+        _machine.Dispose();
+    }
+
+    [NeedsTheory("sh")]
+    [InlineData("overlay / overlay rw 0 0")]
+    [InlineData("tmpfs /data tmpfs rw 0 0")]
+    public async Task It_refuses_to_run_without_a_volume_on_a_disk(string mounts)
+    {
+        _machine.With("/proc/mounts", mounts).Found();
+        Assert.Equal(ExitCodes.Refused, await RunAsync());
+        Assert.Contains("add -v actorha-witness:/data", $"{_printed}");
+    }
+
+    [NeedsTheory("sh")]
+    [InlineData(null, "set ACTORHA_TOKEN")]
+    [InlineData("ah1-used", "join: ah1-used is refused")]
+    public async Task A_new_volume_needs_a_token_that_is_accepted(string? token, string cause)
+    {
+        _machine.With("/usr/bin/actorha", "#!/bin/sh\necho $(cat) is refused >&2\nexit 1\n");
+        File.SetUnixFileMode(_machine.Host.At("/usr/bin/actorha"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        Assert.Equal(ExitCodes.Refused, await RunAsync(token));
+        Assert.Contains(cause, $"{_printed}");
+    }
+
+    [NeedsFact("sh")]
+    public async Task A_volume_that_has_joined_ignores_the_token_and_its_agent_stops_before_its_etcd()
+    {
+        _machine.With($"/data/{Etcd}.enabled", "").With($"/data/{Agent}.enabled", "").Found();
+        var run = RunAsync("ah1-used");
+        await AwaitLogAsync($"{Etcd}: started --flag a=b");
+        await AwaitLogAsync($"{Agent}: started");
+        await _stop.CancelAsync();
+        Assert.Equal(ExitCodes.Ok, await run);
+        Assert.EndsWith($"{Agent}: it has stopped\n{Etcd}: it has stopped\n", $"{_printed}");
+    }
+
+    [NeedsFact("sh")]
+    public async Task A_service_that_exits_is_started_again_until_it_is_disabled()
+    {
+        _machine.With("/service", "[ -e $0.ran ] || { touch $0.ran; exit 7; }\necho second run\nexec sleep 300\n").Found();
+        var run = RunAsync();
+        await AwaitLogAsync("has joined already");
+        Services.Enable(Etcd);
+        await AwaitLogAsync("second run");
+        Assert.Equal((true, false), (Services.IsActive(Etcd), Services.IsActive(Agent)));
+        Services.Disable(Etcd);
+        Assert.False(Services.IsActive(Etcd));
+        Assert.Empty(Directory.GetFiles(_machine.Host.At("/data"), "*.enabled"));
+        await _stop.CancelAsync();
+        await run;
+        Assert.Throws<IOException>(() => Services.Restart(Etcd, waits: true));
+    }
+
+    [NeedsFact("sh")]
+    public async Task A_second_container_on_the_volume_is_refused()
+    {
+        using var first = WitnessVolume.Open(_machine.Host);
+        Assert.Equal(ExitCodes.Refused, await RunAsync());
+        Assert.Contains("another container uses it", $"{_printed}");
+    }
+
+    private Task<int> RunAsync(string? token = null)
+    {
+        string? Variable(string name) => name == WitnessContainer.TokenVariable ? token : null;
+        var terminal = new Terminal { Out = _printed, Error = _printed, In = TextReader.Null, Host = _machine.Host, Variable = Variable };
+        return Task.Run(() => new CommandLine(terminal).RunAsync(["witness", "run"], _stop.Token));
+    }
+
+    private async Task AwaitLogAsync(string text)
+    {
+        while (!Services.ReadLog().Contains(text, StringComparison.Ordinal)) await Task.Delay(20, _stop.Token);
+    }
+}
