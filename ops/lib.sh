@@ -67,6 +67,9 @@ package_of() {
     corosync | corosync-qdevice | corosync-qnetd) echo "$1" ;;
     debootstrap | lintian | git | redfishtool) echo "$1" ;;
     qemu-aarch64-static) echo qemu-user-static ;;
+    podman) echo 'podman runc' ;;
+    wirefilter) echo vde2 ;;
+    ansible-playbook) echo ansible-core ;;
     shellcheck) echo shellcheck ;;
     cc) echo 'gcc libc6-dev' ;;
     *) fail "no package is known for the program $1" ;;
