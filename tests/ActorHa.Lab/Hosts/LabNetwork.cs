@@ -41,6 +41,7 @@ public sealed class LabNetwork(SiteDescription site)
         Ip("netns", "add", Namespace(Switch));
         In(Switch, "link add br0 type bridge stp_state 0 mcast_snooping 0\nlink set br0 up\nlink set lo up\n");
         if (site.DirectLink) In(Switch, "link add br1 type bridge stp_state 0 mcast_snooping 0\nlink set br1 up\n");
+        if (site.WitnessRoundTripMs > 0) DistantLine.Start(site, NamespaceFile(Switch));
         Plug(site.Chassis.Name, [0x02, 0x41, 0x48, 0x00, 0x02, 0x00]);
         In(site.Chassis.Name, $"link set lo up\naddr add {site.Chassis.Address}/{site.PrefixLength} dev eth0\nlink set eth0 up\n");
         foreach (var host in site.Members.Where(member => member.BmcAddress is not null)) SetBmc(host.Name, isReachable: true);
@@ -65,7 +66,9 @@ public sealed class LabNetwork(SiteDescription site)
                 Ip("netns", "del", Namespace(host));
             }
             Ip("netns", "add", Namespace(host));
-            In(Switch, $"link add p-{host} type veth peer name eth0 address {Text(mac)} netns {Namespace(host)}\nlink set p-{host} master br0 up\n");
+            In(Switch, $"link add p-{host} type veth peer name eth0 address {Text(mac)} netns {Namespace(host)}\n"
+                + $"link set p-{host} master {BridgeOf(host)} up\n");
+            if (BridgeOf(host) == DistantLine.Bridge) In(host, $"link set eth0 mtu {DistantLine.Mtu}\n");
             if (HasDirectLink(host))
             {
                 In(Switch, $"link add d-{host} type veth peer name eth1 netns {Namespace(host)}\nlink set d-{host} master br1 up\n");
@@ -79,8 +82,11 @@ public sealed class LabNetwork(SiteDescription site)
     public void Unplug(string host) => In(Switch, string.Concat(Ports(host).Select(port => $"link set {port} down\n")));
 
     /// <summary>One of a member's cables carries nothing, although it keeps its carrier; or works again, as after a boot.</summary>
-    public void SetCable(string member, bool isDirect, bool works) =>
-        In(Switch, $"link set {(isDirect ? "d" : "p")}-{member} {(works ? $"master br{(isDirect ? 1 : 0)}" : "nomaster")}\n");
+    public void SetCable(string member, bool isDirect, bool works)
+    {
+        var (port, bridge) = isDirect ? ($"d-{member}", "br1") : ($"p-{member}", BridgeOf(member));
+        In(Switch, $"link set {port} {(works ? $"master {bridge}" : "nomaster")}\n");
+    }
 
     /// <summary>Removes namespaces left over, whatever is in them.</summary>
     public static void Sweep(IEnumerable<string> namespaces)
@@ -138,6 +144,8 @@ public sealed class LabNetwork(SiteDescription site)
             $"table inet lab\ndelete table inet lab\ntable inet lab {{\n  chain in {{\n    type filter hook input priority -300; policy accept;\n{string.Concat(drops)}{deaf}  }}\n}}\n",
             "nsenter", $"--net={NamespaceFile(receiver)}", "nft", "-f", "-");
     }
+
+    private string BridgeOf(string host) => site.WitnessRoundTripMs > 0 && host == "witness" ? DistantLine.Bridge : "br0";
 
     private bool HasDirectLink(string host) => site.DirectLink && site.Members.Any(m => m.Name == host && m.Slot is not null);
 

@@ -90,6 +90,9 @@ public sealed record SiteDescription
     /// <summary>The hosts have a second network between them. It is used once the configuration names it.</summary>
     public bool DirectLink { get; init; }
 
+    /// <summary>The round trip of the witness's <see cref="DistantLine"/>, in ms; 0 = the witness is on the switch.</summary>
+    public int WitnessRoundTripMs { get; init; }
+
     /// <summary>A host's address on it.</summary>
     public string DirectAddress(string host) => $"198.51.100.{Member(host).Slot}";
 

@@ -55,7 +55,7 @@ public abstract class SiteTests<TSite>(TSite site, ITestOutputHelper output) : I
     protected void Report(string line)
     {
         Say(line);
-        if (Environment.GetEnvironmentVariable("ACTORHA_REPORT") is { } file) File.AppendAllLines(file, [line]);
+        Figures.Report(line);
     }
 
     /// <summary>Restores the site, and hears the referee's verdict on all that ever ran in it.</summary>

@@ -136,11 +136,16 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
     [PackageFact]
     public async Task A_cluster_of_the_last_release_is_upgraded_from_the_repository_under_running_VMs_and_still_fails_over()
     {
-        await SetUpOlderClusterAsync("ACTORHA_OLD_PACKAGE");
+        await SetUpOlderClusterAsync("ACTORHA_LAST_PACKAGE");
+        var stored = new StoredData(_site, _console);
+        await stored.WriteAsync(await File.ReadAllTextAsync(_paths.ClusterConf));
         var before = await VmProcessesAsync();
         foreach (var member in Members) await UpgradeAsync(member);
         Assert.Equal(before, await VmProcessesAsync());
+        await stored.AssertJournalAndHistoryAsync();
         await FailOverAsync();
+        await _lab.PowerOffAsync("witness");
+        await stored.AssertBackupAsync();
     }
 
     /// <summary>Sets a cluster up from the package that this variable names, and makes a repository with the new package.</summary>
@@ -229,4 +234,15 @@ public sealed class PackageFactAttribute : FactAttribute
     /// <summary>Skips it where those are missing.</summary>
     public PackageFactAttribute() => Skip = ReleasedVersion.Missing
         ?? (PackageTests.Package is null || PackageTests.Root is null ? "needs a package: run ops/test --long package-12 tutorials" : null);
+
+    /// <summary>Whether it needs the witness's image too.</summary>
+    public bool NeedsImage
+    {
+        get;
+        set
+        {
+            field = value;
+            if (value && Podman.Image is null) Skip = "needs an image: run ops/test --long witness";
+        }
+    }
 }

@@ -32,7 +32,7 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
 
     private protected MemberConsole Console => new(Lab, Say, "actorha");
 
-    protected SiteDescription Description => new()
+    protected virtual SiteDescription Description => new()
     {
         Name = Paths.DerivedName(),
         Systemd = true,
