@@ -10,13 +10,18 @@ permissions:
 jobs:
   test:
     uses: ./.github/workflows/test.yml
+    with:
+      release: true
 
   release:
     needs: test
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     environment: release
-    container: debian:12
+    container:
+      image: debian:12
+      # debootstrap and podman mount file systems.
+      options: --privileged
     defaults:
       run:
         shell: bash
@@ -45,6 +50,13 @@ jobs:
         run: |
           ops/package --arch amd64
           ops/package --arch arm64
+      - name: Build the witness's images
+        run: ops/witness-image artifacts/actorha_*.deb
+      - uses: actions/upload-artifact@v4
+        with:
+          name: witness-images
+          path: artifacts/actorha-witness_*.tar
+          if-no-files-found: error
       - name: Install the signing tools
         run: apt-get install -y --no-install-recommends apt-utils gpg gpg-agent gpgv
       - name: Build and sign the APT repository

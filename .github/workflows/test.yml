@@ -5,6 +5,10 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      release:
+        description: Run the whole release check
+        type: boolean
 
 permissions:
   contents: read
@@ -12,7 +16,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ inputs.release && 300 || 90 }}
     container:
       image: debian:12
       # The lab creates namespaces and control groups. --init reaps the processes of the hosts that it kills.
@@ -31,4 +35,4 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
-      - run: ops/test
+      - run: ops/test ${{ inputs.release && '--release' || '' }}
