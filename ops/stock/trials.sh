@@ -45,7 +45,7 @@ play_no_mount() {
   await "the alarm" shows status '/srv/vms'
   on pve2 'journalctl --sync; sync'
   power_off pve2
-  await "the proof" shows status '^pve2 +host +fenced'
+  await "the proof" shows status '^pve2 +host .* no, off'
   # A start would come within this time.
   on pve1 'for _ in {1..15}; do sleep 1; test -z "$(pgrep qemu-system)"; done'
   on witness 'actorha vm list'
