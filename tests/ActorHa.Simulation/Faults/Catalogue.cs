@@ -31,6 +31,7 @@ public static class Catalogue
         .. CheckpointFaults.All,
         .. NewSiteFaults.All,
         LastHostAftermath.Kind,
+        UpgradeFaults.Kind,
         .. Themes.Kinds,
         .. Sessions.Kinds,
     ];
@@ -39,7 +40,7 @@ public static class Catalogue
     /// Those that the enumeration lets begin at steps: its sites have no watchdogs or probes, and may lose a host for good.
     /// </summary>
     public static readonly ImmutableArray<FaultKind> OfSteps =
-        [.. All.Where(k => k.Class is not ("watchdog" or "health" or "storage" or "replication" or "checkpoint" or "last-host"))
+        [.. All.Where(k => k.Class is not ("watchdog" or "health" or "storage" or "replication" or "checkpoint" or "last-host" or "upgrade"))
             .Except(ObserveFaults.All).Except(NewSiteFaults.All)
             .Except(LinkFaults.All).Except(SiteFaults.All).Except(ClusterStopFaults.All).Except(Themes.Kinds).Except(Sessions.Kinds)];
 

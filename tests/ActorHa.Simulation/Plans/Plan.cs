@@ -48,7 +48,7 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
         plan = TrustFaults.Add(plan, Dice(seed, 8));
         plan = IsolationFaults.Add(plan with { Aftermath = AftermathRun.Draw(plan, Dice(seed, 3)) }, Dice(seed, 9));
         plan = LastHostAftermath.Add(CheckpointFaults.Add(plan, Dice(seed, 10)), Dice(seed, 11));
-        return NewSiteFaults.Add(plan, Dice(seed, 12));
+        return UpgradeFaults.Add(NewSiteFaults.Add(plan, Dice(seed, 12)), Dice(seed, 13));
     }
 
     /// <summary>The plan of a seed without a theme, an operator's commands in a mode, and an aftermath.</summary>

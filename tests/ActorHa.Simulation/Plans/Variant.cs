@@ -76,6 +76,9 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>It has the settings that <c>actorha init</c> writes, and with Proxmox VE a QDevice.</summary>
     public bool IsNewSite { get; init; }
 
+    /// <summary>The number of the member that begins with <see cref="UpgradeFaults.Previous"/>; null = none does.</summary>
+    public int? OlderMember { get; init; }
+
     /// <summary>Its first fence level.</summary>
     public DeviceKind Device { get; init; }
 
@@ -112,7 +115,8 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>The configuration.</summary>
     public ClusterConfig Config() => Site.Config(b =>
     {
-        (b.IsNewSite, b.Devices) = (IsNewSite, Devices);
+        // An older member could not read the settings that today's init writes.
+        (b.IsNewSite, b.Devices) = (IsNewSite && OlderMember is null, Devices);
         b.Vms.Clear();
         for (var i = 0; i < Vms; i++)
             b.Vms[new($"vm{i}")] = Site.Builder.Vm(100 - (i * 5), 64, HostsOf(i)) with
@@ -153,6 +157,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
         if (Protected == Protected.CanSleep)
             foreach (var m in world.Members.Where(m => m.IsHost)) world.CanSleep.Add(m.Name);
         foreach (var spare in world.Hosts.TakeLast(Spares)) spare.IsInstalled = false;
+        if (OlderMember is { } older) world.Members[older].InstalledVersion = UpgradeFaults.Previous;
         world.Chassis.Swapped = Protected == Protected.Swapped;
         world.UseDevices(Devices);
         world.Corosync.IsUsed = world.Corosync.HasQDevice = IsNewSite && People is null && Operations == "proxmox";

@@ -36,6 +36,7 @@ public sealed class Audit
             Commands = new(world),
             Placement = new(world),
             FenceNeed = new(world),
+            new VersionAudit(world),
             Replay = new(world),
             // These come last, so that the checks see the world as it was when the entry was committed.
             new Reactions(world),

@@ -130,11 +130,17 @@ public sealed partial class SimMember : ILetterBox
     /// <summary>Number of this agent's life: whatever was meant for another is dropped.</summary>
     internal int Life { get; private set; }
 
+    /// <summary>The version that its next agent process declares. The rules are always today's.</summary>
+    public Version InstalledVersion { get; set; } = Readers.Today;
+
+    /// <summary>The version that its latest agent process has declared.</summary>
+    internal Version AgentVersion { get => field ?? InstalledVersion; private set; }
+
     /// <summary>This agent process.</summary>
-    internal AgentRun Run => RunOf(_runs);
+    internal AgentRun Run => RunOf(_runs, AgentVersion);
 
     /// <summary>The name of a member's first, second, … agent process.</summary>
-    public static AgentRun RunOf(int number) => AgentRun.Of(Readers.Today, $"run{number}");
+    public static AgentRun RunOf(int number, Version? version = null) => AgentRun.Of(version ?? Readers.Today, $"run{number}");
 
     /// <summary>When this agent began.</summary>
     internal Instant Began { get; private set; }
@@ -192,6 +198,7 @@ public sealed partial class SimMember : ILetterBox
         var now = Machine.Now;
         Life++;
         _runs++;
+        AgentVersion = InstalledVersion;
         Watchdog.Begin();
         (Turned, Began, IsFirst, _firstOf) = (null, _world.Time.Now, _firstOf != Machine.Boot, Machine.Boot);
         Mind = new DecisionEngine(new View
