@@ -40,8 +40,8 @@ public static class Catalogue
     /// Those that the enumeration lets begin at steps: its sites have no watchdogs or probes, and may lose a host for good.
     /// </summary>
     public static readonly ImmutableArray<FaultKind> OfSteps =
-        [.. All.Where(k => k.Class is not ("watchdog" or "health" or "storage" or "replication" or "checkpoint" or "last-host" or "upgrade"))
-            .Except(ObserveFaults.All).Except(NewSiteFaults.All)
+        [.. All.Where(k => k.Class is not ("watchdog" or "health" or "storage" or "replication" or "checkpoint" or "last-host"))
+            .Except(ObserveFaults.All).Except(NewSiteFaults.All).Except([UpgradeFaults.Kind])
             .Except(LinkFaults.All).Except(SiteFaults.All).Except(ClusterStopFaults.All).Except(Themes.Kinds).Except(Sessions.Kinds)];
 
     private static readonly ImmutableDictionary<string, FaultKind> ByName = All.ToImmutableDictionary(k => k.Name);
