@@ -115,6 +115,7 @@ play_resets() {
 play_purge() {
   arm pve1
   place mail pve2
+  place wiki pve2
   await "the longest timeout" on pve1 "test \$(cat $timer/timeout) -ge 300"
   cut_off pve1
   await "the refusal" on pve1 'actorha member remove pve1 --force --yes 2>&1 | tee refusal | grep "is running and cannot be stopped"'
