@@ -28,9 +28,8 @@ public sealed class SimJournal(WorldModel world)
     private readonly bool[] _losesWrites = new bool[world.Size];
     private readonly int?[] _strange = new int?[world.Size];
     private ImmutableDictionary<MemberName, string> _pulses = ImmutableDictionary<MemberName, string>.Empty;
-    private SimMember? _leader;
-    private bool _had;
-    private Instant _electedAt;
+
+    private SimJournalLeader Leader => field ??= new(world, this);
 
     /// <summary>The room that is left for it.</summary>
     public SimJournalSpace Room { get; } = new(world);
@@ -85,7 +84,7 @@ public sealed class SimJournal(WorldModel world)
     }
 
     /// <summary>The leader is lost or gives up; another election.</summary>
-    public void LoseLeader() => _electedAt = world.Time.Now + Election + world.UpTo(Election);
+    public void LoseLeader() => Leader.Lose();
 
     /// <summary>An entry as a wrong member would write it, past every rule: for those who check the checks.</summary>
     public void Plant(SimMember by, string because, params Event[] events) => Plant(by, because, isSigned: false, events);
@@ -253,25 +252,7 @@ public sealed class SimJournal(WorldModel world)
     private void Call(SimMember member, Action<int> answer)
     {
         var life = member.Life;
-        world.Time.After(world.Latency() + DistanceToMajority(member), () => answer(life));
-    }
-
-    /// <summary>A call goes to the leader, which waits for its nearest follower.</summary>
-    private TimeSpan DistanceToMajority(SimMember client)
-    {
-        var network = world.Network;
-        if (network.WitnessRoundTrip == TimeSpan.Zero || _leader is not { } leader) return TimeSpan.Zero;
-        var toLeader = network.Linked(client, leader) ? network.Distance(client, leader) : 2 * network.WitnessRoundTrip;
-        var followers = world.Members.Where(m => m != leader && IsUp(m) && network.Linked(m, leader));
-        return toLeader + followers.Select(m => network.Distance(m, leader)).DefaultIfEmpty().Min();
-    }
-
-    /// <summary>As <c>EtcdLeaderPlacement</c>: a distant witness leads only while the hosts are no majority by themselves.</summary>
-    private void TakeLeadFromDistantWitness()
-    {
-        if (world.Network.WitnessRoundTrip <= WitnessDistance.Near || _leader is not { IsHost: false }) return;
-        var first = world.Members[0];
-        if (world.Hosts.All(host => IsUp(host) && world.Network.Linked(first, host))) _leader = first;
+        world.Time.After(world.Latency() + Leader.DistanceToMajority(member), () => answer(life));
     }
 
     private byte[] AsReadBy(SimMember member, int entry)
@@ -351,45 +332,12 @@ public sealed class SimJournal(WorldModel world)
         var slow = false;
         foreach (var disk in _disks) slow |= disk > TimeSpan.Zero;
         if (!slow) return TimeSpan.Zero;
-        var up = world.Members.Where(IsUp).Select(m => _disks[m.Number]).Order().ToList();
-        return up.Count > Voters / 2 ? up[Voters / 2] : TimeSpan.Zero;
+        var up = world.Members.Where(Leader.IsUp).Select(m => _disks[m.Number]).Order().ToList();
+        return up.Count > Leader.Voters / 2 ? up[Leader.Voters / 2] : TimeSpan.Zero;
     }
 
-    /// <summary>A recovered store has only the voters that have joined it. The former one still counts them all.</summary>
-    private int Voters => this == world.Journal && world.Recovery.HasHappened
-        ? world.Members.Count(m => m.IsVoter && m.Journal == this)
-        : world.Voters;
-
-    private bool IsUp(SimMember m) => m.IsVoter && m.Journal == this && m.Machine is { Runs: true, Booted: true } && m.EtcdUp;
-
-    /// <summary>True when a majority with a leader is up and the member reaches one of it.</summary>
-    internal bool Serves(SimMember client)
-    {
-        if (_leader is null || !Leads(_leader))
-        {
-            // The witness first: the agents keep leadership there.
-            _leader = null;
-            foreach (var m in world.Members)
-                if (Leads(m) && (_leader is null || _leader.IsHost && !m.IsHost)) _leader = m;
-            // The first one of all is there when the story begins.
-            if (_leader is not null && _had) _electedAt = world.Time.Now + Election;
-            _had |= _leader is not null;
-        }
-        TakeLeadFromDistantWitness();
-        if (_leader is not { } leader || world.Time.Now < _electedAt) return false;
-        foreach (var m in world.Members)
-            if (IsUp(m) && (m == leader || world.Network.Linked(m, leader)) && (m == client || world.Network.Linked(client, m))) return true;
-        return false;
-    }
-
-    private bool Leads(SimMember m)
-    {
-        if (!IsUp(m)) return false;
-        var with = 0;
-        foreach (var o in world.Members)
-            if (IsUp(o) && (o == m || world.Network.Linked(m, o))) with++;
-        return with * 2 > Voters;
-    }
+    /// <inheritdoc cref="SimJournalLeader.Serves"/>
+    internal bool Serves(SimMember client) => Leader.Serves(client);
 
     /// <summary>An entry as it is stored, and what its bytes say.</summary>
     private sealed record Committed(byte[] Bytes, JournalHead Head, JournalEntry Entry, Instant At);
