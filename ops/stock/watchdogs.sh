@@ -118,6 +118,8 @@ play_purge() {
   place wiki pve2
   await "the longest timeout" on pve1 "test \$(cat $timer/timeout) -ge 300"
   cut_off pve1
+  # Without its NFS server, its shutdown would wait for the unmount.
+  in_lab nft 'insert rule bridge pve1 forward iifname storage accept; insert rule bridge pve1 forward oifname storage accept'
   await "the refusal" on pve1 'actorha member remove pve1 --force --yes 2>&1 | tee refusal | grep "is running and cannot be stopped"'
   on pve1 'cat refusal; systemctl is-active -q actorha-agent'
   reboot_host pve1
