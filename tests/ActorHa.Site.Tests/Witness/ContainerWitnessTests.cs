@@ -96,7 +96,8 @@ public sealed class ContainerWitnessTests(ITestOutputHelper output) : IAsyncLife
         await UntilAsync("the witness to read both BMCs", async () =>
             (await Site.SiteAsync(First))?.Members.Single(m => m.Name == "witness").Word?.Checks is [{ Ready: true }, { Ready: true }]);
         Figures.Report($"the witness's image has {new FileInfo(Image!).Length / 1_000_000} MB");
-        Figures.Report($"its memory in MiB: PSS {await Witness.MemoryAsync("Pss")}; RSS {await Witness.MemoryAsync("Rss")}");
+        var memory = $"its resident MiB: {await Witness.MemoryAsync("Rss")}; of those its own: {await Witness.MemoryAsync("Anonymous")}";
+        Figures.Report(memory);
         return RunCommandIn(printed);
     }
 
@@ -129,7 +130,8 @@ public sealed class ContainerWitnessTests(ITestOutputHelper output) : IAsyncLife
         var authority = $"{_paths.Disk(First)}/upper/etc/actorha/tls/ca";
         await Shell.RunAsync($$"""
             cd {{MemberFiles}}
-            openssl x509 -in etcd/member.crt -CA {{authority}}.crt -CAkey {{authority}}.key -days 30 >tls/member.crt
+            openssl x509 -x509toreq -copy_extensions copy -in etcd/member.crt -key etcd/member.key |
+              openssl x509 -req -copy_extensions copy -CA {{authority}}.crt -CAkey {{authority}}.key -days 30 >tls/member.crt
             echo 'member.peers.gone { heartbeat = "192.168.41.19:7411", etcd = none }' >>peers.conf
             """);
         await Witness.StartAsync(command);
