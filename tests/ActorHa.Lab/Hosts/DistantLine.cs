@@ -15,14 +15,14 @@ internal static class DistantLine
     {
         var group = ControlGroup.Of(site.Name).Child("line");
         group.Create();
-        Tool.Run(null, "nsenter", $"--net={switchNamespace}", "sh", "-ec", $"""
+        Tool.Run(null, "nsenter", $"--net={switchNamespace}", "setsid", "--wait", "sh", "-ec", $"""
             ip link add {Bridge} up type bridge stp_state 0 mcast_snooping 0
             for end in near far; do ip tuntap add $end mode tap; done
             ip link set near master br0 up
             ip link set far master {Bridge} up
             echo $$ >{group.ProcsFile}
             exec </dev/null >/dev/null 2>&1
-            setsid dpipe vde_plug tap://near = wirefilter -d {site.WitnessRoundTripMs / 2} -m {Mtu + EthernetHeader} = vde_plug tap://far &
+            dpipe vde_plug tap://near = wirefilter -d {site.WitnessRoundTripMs / 2} -m {Mtu + EthernetHeader} = vde_plug tap://far &
             """);
     }
 }
