@@ -8,7 +8,8 @@ internal static class DistantLine
     /// <summary>That of WireGuard.</summary>
     public const int Mtu = 1420;
 
-    private const int EthernetHeader = 14;
+    /// <summary>wirefilter also counts the Ethernet header, and the two bytes of length before each frame.</summary>
+    private const int Overhead = 16;
 
     /// <summary>Its processes end with the lab, because they are in one of its control groups.</summary>
     public static void Start(SiteDescription site, string switchNamespace)
@@ -22,7 +23,7 @@ internal static class DistantLine
             ip link set far master {Bridge} up
             echo $$ >{group.ProcsFile}
             exec </dev/null >/dev/null 2>&1
-            dpipe vde_plug tap://near = wirefilter -d {site.WitnessRoundTripMs / 2} -m {Mtu + EthernetHeader} = vde_plug tap://far &
+            dpipe vde_plug tap://near = wirefilter -d {site.WitnessRoundTripMs / 2} -m {Mtu + Overhead} = vde_plug tap://far &
             """);
     }
 }

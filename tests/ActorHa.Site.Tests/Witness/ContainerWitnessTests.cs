@@ -96,8 +96,7 @@ public sealed class ContainerWitnessTests(ITestOutputHelper output) : IAsyncLife
         await UntilAsync("the witness to read both BMCs", async () =>
             (await Site.SiteAsync(First))?.Members.Single(m => m.Name == "witness").Word?.Checks is [{ Ready: true }, { Ready: true }]);
         Figures.Report($"the witness's image has {new FileInfo(Image!).Length / 1_000_000} MB");
-        var memory = $"its resident MiB: {await Witness.MemoryAsync("Rss")}; of those its own: {await Witness.MemoryAsync("Anonymous")}";
-        Figures.Report(memory);
+        Figures.Report($"its resident MiB: {await Witness.MemoryAsync()}");
         return RunCommandIn(printed);
     }
 

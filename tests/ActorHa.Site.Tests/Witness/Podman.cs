@@ -35,14 +35,14 @@ internal sealed class Podman(NetworkShell shell, string folder)
 
     public async Task<bool> IsHealthyAsync() => (await TryAsync($"healthcheck run {Container}")).Code == 0;
 
-    /// <summary>A field of each process's memory summary, in MiB.</summary>
-    public async Task<string> MemoryAsync(string field)
+    /// <summary>Each process's resident memory, in MiB.</summary>
+    public async Task<string> MemoryAsync()
     {
         var processes = (await RunAsync($"top {Container} hpid comm")).Split('\n').Skip(1).Select(Words);
         return string.Join(", ", processes.Select(process => $"{process[1]} {Mebibytes(process[0])}"));
 
         long Mebibytes(string pid) => long.Parse(
-            File.ReadLines($"/proc/{pid}/smaps_rollup").Select(Words).First(words => words[0] == $"{field}:")[1],
+            File.ReadLines($"/proc/{pid}/smaps_rollup").Select(Words).First(words => words[0] == "Rss:")[1],
             CultureInfo.InvariantCulture) / 1024;
 
         static string[] Words(string line) => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
