@@ -4,7 +4,7 @@ using ActorHa.Core;
 
 namespace ActorHa.Cli.Guests;
 
-/// <summary>Proposes <c>policies.clear-mmp</c> for new containers. It gives up a safeguard, so only a person's answer sets it.</summary>
+/// <summary>Proposes <c>policies.clear-mmp</c> for new containers. It gives up a safeguard, so it is never set by default.</summary>
 internal static class ClearMmpPrompt
 {
     private const string Price = "With clear-mmp, containers fail over without ext4's wait of 42 s for each volume, "

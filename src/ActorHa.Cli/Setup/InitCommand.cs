@@ -58,7 +58,7 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
     }
 
     /// <summary>etcd joins a cluster of its own version, or of the one before. Debian 12 has 3.4, and Debian 13 has 3.5.</summary>
-    internal static string? WitnessAdvice(Version? etcd) => etcd is null
+    private static string? WitnessAdvice(Version? etcd) => etcd is null
         ? null
         : $"The witness needs the package on Debian {(etcd.Minor < 5 ? "12 or 13" : "13")}, or any Linux with Docker or Podman.";
 

@@ -88,7 +88,8 @@ internal sealed class SetupMachine(CommandContext call)
         if (!Addresses.Contains(self.Address))
         {
             yield return $"{self.Name} is to have the address {self.Address}, and this machine has {string.Join(", ", Addresses)}";
-            if (IsContainer) yield return "a container on a bridge cannot be the witness: run it on that machine with --network host";
+            if (IsContainer && isWitness)
+                yield return "a container on a bridge cannot be the witness: run it on that machine with --network host";
             yield break;
         }
 

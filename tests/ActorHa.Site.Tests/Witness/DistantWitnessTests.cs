@@ -54,8 +54,8 @@ public sealed class DistantWitnessTests(DistantWitnessSite site, ITestOutputHelp
 
         Assert.Equal(guests, await VmProcessesAsync("applejack"));
         await NobodyFencedAsync();
-        // The timer ran until the longest cut had made a failover impossible.
-        Assert.Contains(await EventsAsync("witness"), e => e is { Name: "WatchdogDisarmed", Host: "applejack" });
+        // The timer ran until a cut had made a failover impossible.
+        Assert.Contains(await EventsAsync("witness"), e => e is { Name: "WatchdogSuspended", Host: "applejack" });
         await EndAsync();
 
         async Task<bool> HaveQuorumAsync() => (await Task.WhenAll(Hosts.Select(Running.StatusAsync))).All(s => s is not { Quorate: false });
