@@ -9,7 +9,7 @@
 #   actorha_name             the default is its name in the inventory, up to the first dot
 #   actorha_address          the default is ansible_host, or else its name in the inventory
 
-# The answers that init and join propose at a terminal.
+# The answers that init proposes at a terminal.
 actorha_watchdog: "{{ actorha_fence in ['ipmi', 'redfish', 'watchdog'] }}"
 actorha_dashboard: true
 actorha_disable_sleep: true
