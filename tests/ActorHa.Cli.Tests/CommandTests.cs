@@ -84,7 +84,7 @@ public sealed class CommandTests
     [InlineData("status --jsn", "actorha status has no --jsn: did you mean --json?")]
     [InlineData("dance", "found dance, expected status, alarm, protection, forecast, report, protect, unprotect, history, config, backup, vm, "
         + "replica, maintenance, standby, cluster, power, fence, journal, host, notify, dashboard, import, hook, init, join, member, "
-        + "secrets, watchdog, doctor or selftest")]
+        + "secrets, watchdog, witness, doctor or selftest")]
     [InlineData("vm remove shop", "there is no actorha vm remove: run actorha vm release, "
         + "then delete or rename the guest in its hypervisor")]
     [InlineData("vm start", "found no VM, expected actorha vm start VM")]
