@@ -33,6 +33,7 @@ public sealed class AnsibleTests(ITestOutputHelper output) : TutorialSiteTests(o
         var configuration = await Console.RunAsync("pve2", "config show");
         Assert.All(["watchdog", "notify.mail", "challenge = 1s", "witness-fences = no"], key => Assert.Contains(key, configuration));
         await Console.ShellAsync("pve2", "test -e /etc/actorha/disable-sleep; test -e /etc/actorha/dashboard.password");
+        await ReportWitnessMemoryAsync();
 
         Assert.Equal(Members.Count, Regex.Count(await Controller.RunAsync(Playbook), "changed=0 +unreachable=0 +failed=0"));
         Assert.False((bool)JsonNode.Parse(await Console.ShellAsync("pve1", "actorha init --yes --json"))!["changed"]!);
@@ -40,6 +41,17 @@ public sealed class AnsibleTests(ITestOutputHelper output) : TutorialSiteTests(o
         await Console.ShellAsync("pve1", "mv /etc/actorha /etc/reinstalled");
         Assert.Contains("pve1 is no member, but others are", (await Controller.TryAsync(Playbook)).Text);
         await Console.ShellAsync("pve1", "test ! -e /etc/actorha/actorha.conf");
+    }
+
+    /// <summary>The figure to compare with the container's: just after the set-up, and with the dashboard.</summary>
+    private async Task ReportWitnessMemoryAsync()
+    {
+        foreach (var unit in (string[])["actorha-agent", "actorha-etcd"])
+        {
+            var process = await Console.ShellAsync("witness", $"systemctl show --value --property MainPID {unit}");
+            var resident = await Console.ShellAsync("witness", $"grep ^Rss: /proc/{process.Trim()}/smaps_rollup");
+            Figures.Report($"the packaged witness's {unit} has {resident}");
+        }
     }
 
     private async Task PrepareAsync()
