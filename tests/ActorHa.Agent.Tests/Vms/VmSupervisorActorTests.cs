@@ -36,6 +36,8 @@ public sealed class VmSupervisorActorTests : IDisposable
         var supervisor = await StartAsync(isRecordedAsRunning: true);
         Assert.Equal(VmCondition.Unknown, (await ReportAsync(supervisor, null, Incomplete)).Condition);
 
+        // The supervisor sets its timer after it has reported.
+        await _stage.SettledAsync();
         _time.Advance(TimeSpan.FromSeconds(1));
         await _searcher.NextAsync<ScanVmsNow>();
 
