@@ -83,7 +83,17 @@ internal static class ReplicaSources
         var wasBegun = HasBegunMigration(s, vm, r, home);
         if (home != v.Self) return isUp && wasBegun;
         // A host that has just been the source still knows of its own last run, so that alone is not enough.
-        return (isUp || wasBegun) && facts.Jobs.Any(job => job.Target == r.Source && job.LastRun is not null);
+        var hasStayedUp = isUp && !HasSourceReturned(s, v, r);
+        return (hasStayedUp || wasBegun) && facts.Jobs.Any(job => job.Target == r.Source && job.LastRun is not null);
+    }
+
+    /// <summary>Whether the source is back from an outage, during which a person may have failed the VM over.</summary>
+    private static bool HasSourceReturned(ClusterState s, View v, VmReplication r)
+    {
+        var peer = v.Peer(r.Source);
+        var isBackWithoutAgent = peer.ReachedAt is { } reached && reached.IsNewerThan(peer.HeardAt);
+        var hasBootedSinceReport = r.On(r.Source).Report is { } report && s.IsOver(r.Source, report.Incarnation);
+        return isBackWithoutAgent || hasBootedSinceReport;
     }
 
     private static bool HasBegunMigration(ClusterState s, VmName vm, VmReplication r, MemberName target)

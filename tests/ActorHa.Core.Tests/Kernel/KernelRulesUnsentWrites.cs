@@ -36,6 +36,28 @@ public sealed partial class KernelRules
         Assert.Equal((B, isMigration), (ReplicationOf(c).Source, ReplicationOf(c).On(A).Outdated is null));
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(90, true)]
+    public void Rule_25_a_source_that_was_out_of_reach_since_its_last_heartbeat_has_unsent_writes(double reachedAgo, bool isMigration)
+    {
+        var c = Replicated(ReplicaOf(100)).And(new MaintenanceBegan("ann", null)).Sees(A, Verdict.AgentSilent, heardAgo: 60);
+        c.Sees(v => v with { Peers = v.Peers.SetItem(A, v.Peer(A) with { ReachedAt = v.Now - Sec(reachedAgo) }) });
+        Looks(c, MovedToB(Noon)).Settle();
+        Assert.Equal((B, isMigration), (ReplicationOf(c).Source, ReplicationOf(c).On(A).Outdated is null));
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public void Rule_25_a_source_that_has_booted_since_its_last_report_has_unsent_writes(int reportedInBoot, bool isMigration)
+    {
+        var report = new VmReplicaReported(Mail, A, new(I(reportedInBoot), ReplicaUse.None, null, null), []);
+        var c = Replicated(ReplicaOf(100)).And(new MaintenanceBegan("ann", null), Joins(A, 2), report).Sees(A, Verdict.Alive);
+        Looks(c, MovedToB(Noon)).Settle();
+        Assert.Equal((B, isMigration), (ReplicationOf(c).Source, ReplicationOf(c).On(A).Outdated is null));
+    }
+
     [Fact]
     public void Rule_25_the_old_source_leaves_a_moved_configuration_to_its_new_home()
     {
