@@ -41,7 +41,8 @@ public abstract class RecoveryProcedure(ITestOutputHelper output, string pageNam
 
         await StepAsync("pve1", "actorha doctor");
         await AwaitHealthAsync();
-        await TypeAsync("pve2", "actorha hook status", _ => null);
+        // The agent of pve1 restarts after the join. It is healthy before it is back in the management cluster, where pve2 asks it.
+        await Site.AwaitAsync("the hooks of both hosts", async () => (await Console.TryAsync("pve2", "hook status")).Code == 0, Generous);
         Assert.Contains(OwnSetting, await Console.ShellAsync("pve2", "cat /etc/actorha/actorha.conf"));
         Assert.Contains("ends observe mode", await TypeAsync("pve2", "actorha history --kind ProtectionBegan", _ => null));
     }
