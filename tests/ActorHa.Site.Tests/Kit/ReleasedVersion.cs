@@ -5,8 +5,15 @@ namespace ActorHa.Site.Tests;
 /// <summary>The agent of a released version, built once from the repository's history.</summary>
 internal static class ReleasedVersion
 {
-    private static readonly Dictionary<string, string> Commits =
-        new() { ["0.1.0"] = "ec627ae", ["0.2.0"] = "6682365", ["0.3.0"] = "23b8adf4", ["0.4.0"] = "0f0a007f", ["0.5.0"] = "cbf05cf4" };
+    private static readonly Dictionary<string, string> Commits = new()
+    {
+        ["0.1.0"] = "ec627ae",
+        ["0.2.0"] = "6682365",
+        ["0.3.0"] = "23b8adf4",
+        ["0.4.0"] = "0f0a007f",
+        ["0.5.0"] = "cbf05cf4",
+        ["0.6.0"] = "7b69df9b",
+    };
 
     private const string Build = """
         set -e
