@@ -34,6 +34,15 @@ public interface IFenceDevice : IAsyncDisposable
     /// </summary>
     SwitchStamp? Stamp();
 
+    /// <summary>
+    /// Names the order to which the next power commands belong. A device that pauses its logins after a refused password still tries one
+    /// for each order, however many commands that has.
+    /// </summary>
+    /// <param name="order">The same text for all commands of one fence, drill or power-on.</param>
+    void NameOrder(string order)
+    {
+    }
+
     /// <summary>Forces the power off, in a message that carries the stamp's time however late it is sent.</summary>
     Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel);
 

@@ -82,6 +82,8 @@ internal sealed class CrashingFenceDevice(IFenceDevice inner, CrashInjector wish
 
     public SwitchStamp? Stamp() => inner.Stamp();
 
+    public void NameOrder(string order) => inner.NameOrder(order);
+
     public async Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan timeout, CancellationToken cancel)
     {
         wish.FreezeAt("freeze-before-set");

@@ -36,6 +36,9 @@ public sealed class FencerActor(
     private ICancelable? _nextCheck;
     private bool _hasReportedCheck;
 
+    /// <summary>The newest order. No command begins for an older one.</summary>
+    private FenceOrder? _order;
+
     private TimeSpan Timeout => _fencer.Timers.DevicePatience;
 
     /// <inheritdoc/>
@@ -58,6 +61,10 @@ public sealed class FencerActor(
                 quorum.Tell(new ProtectionReported(host, result.Protection));
                 _hasReportedCheck = true;
                 Feed(result);
+                break;
+            case FenceExecutorInput { Message: FenceOrdered ordered }:
+                _order = ordered.Order;
+                Feed(ordered);
                 break;
             case FenceExecutorInput input:
                 Feed(input.Message);
@@ -107,11 +114,20 @@ public sealed class FencerActor(
     {
         var levelNumber = $"{level + 1}";
         FencerLog.SendingPowerOff(log, host.Value, levelNumber);
+        NameOrder();
         Pipe(async cancel => new FenceExecutorInput(await plugs.OffAsync(host, level, Timeout, cancel)), Unanswered);
     }
 
-    private void BeginPowerOn(int level) =>
+    private void BeginPowerOn(int level)
+    {
+        NameOrder();
         Pipe(async cancel => new FenceExecutorInput(await plugs.OnAsync(host, level, Timeout, cancel)), Unanswered);
+    }
+
+    private void NameOrder()
+    {
+        if (_order is not null) plugs.NameOrder(host, _order);
+    }
 
     private void BeginReading(int level, Func<PowerRead, FenceMessage> toMessage)
     {

@@ -73,6 +73,16 @@ public sealed class FencePlugs(FenceDeviceFactory make) : IAsyncDisposable
         for (var i = 0; i < levels.Length; i++) _stamps[(host, i)] = [.. levels[i].Select(d => d.Stamp())];
     }
 
+    /// <summary>Tells each of the host's plugs to which order the next power commands belong.</summary>
+    public void NameOrder(MemberName host, FenceOrder order)
+    {
+        lock (_lock)
+        {
+            var name = PowerOrderName.Of(order, _state.Host(host));
+            foreach (var plug in _levels.GetValueOrDefault(host, []).SelectMany(level => level)) plug.NameOrder(name);
+        }
+    }
+
     /// <summary>Reads all plugs of a level: off only when all are.</summary>
     public async Task<PowerReading> ReadAsync(MemberName host, int level, TimeSpan timeout, CancellationToken cancel)
     {

@@ -18,6 +18,8 @@ internal sealed class GatedDevice(IFenceDevice inner, ActionGate gate) : IFenceD
 
     public SwitchStamp? Stamp() => inner.Stamp();
 
+    public void NameOrder(string order) => inner.NameOrder(order);
+
     public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel) =>
         gate.IsOpen ? inner.ForceOffAsync(stamp, patience, cancel) : NotSent;
 

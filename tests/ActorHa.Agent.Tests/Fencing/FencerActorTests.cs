@@ -225,6 +225,31 @@ public sealed class FencerActorTests
         Assert.Equal(proven ? [FencerOutcome.Proven] : [], said);
     }
 
+    /// <summary>A device tries one login for each name; see <see cref="IFenceDevice.NameOrder"/>.</summary>
+    [Theory]
+    [InlineData("the same fence", 1)]
+    [InlineData("another fence", 2)]
+    [InlineData("policy", 1)]
+    [InlineData("operator", 2)]
+    public async Task A_device_sees_one_order_in_the_entries_that_ActorHa_repeats_by_itself(string cause, int orders)
+    {
+        using var stage = new ActorTestBed(new FakeTimeProvider());
+        var device = new PowerOnly();
+        await using var plugs = new FencePlugs((_, _, _) => device);
+        var fencer = Begin(stage, plugs, stage.CreateTestProbe("quorum"));
+        var isPowerOn = cause is "policy" or "operator";
+        for (var entry = 1; entry <= 2; entry++)
+        {
+            var powerOn = isPowerOn ? new PowerOnOrder(new("witness"), AgentRun.Of(Readers.Today, "run"), cause, entry) : null;
+            plugs.UpdateState(PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { PowerOn = powerOn }));
+            var request = new Epoch(cause == "another fence" ? entry : 1);
+            var order = new FenceOrder(entry, request, new Incarnation(1), 0, isPowerOn, StandDown: false, Listen: false);
+            fencer.Tell(new FenceExecutorInput(new FenceOrdered(order)));
+            await Eventually.True(() => device.Orders.Count == entry, "the command begins");
+        }
+        Assert.Equal(orders, device.Orders.Distinct().Count());
+    }
+
     private static IActorRef Begin(ActorTestBed stage, FencePlugs bench, IActorRef quorum, Func<PeerView?>? newest = null)
     {
         var started = new Instant(0);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using ActorHa.Core;
 using ActorHa.Ports;
@@ -17,6 +18,11 @@ internal sealed class PowerOnly : IFenceDevice
     public Task<PowerReading> ReadAsync(TimeSpan timeout, CancellationToken cancel) => Reading?.Invoke() ?? Task.FromResult(PowerReading.Unknown("not asked"));
 
     public SwitchStamp? Stamp() => null;
+
+    /// <summary>The names of the orders, one for each power command.</summary>
+    public ConcurrentQueue<string> Orders { get; } = new();
+
+    public void NameOrder(string order) => Orders.Enqueue(order);
 
     /// <summary>What becomes of an order to switch off; null = it is not sent.</summary>
     public Func<SwitchAnswer>? Off { get; set; }

@@ -37,8 +37,41 @@ public sealed class IpmiSessionTests
         using var bmc = new ScriptedBmc();
         var driver = Driver(bmc, "last-years");
         await WatchAsync(bmc, driver, isProven: false, minutes: 16);
-        Assert.Equal(SwitchResult.Unanswered, (await driver.ForceOffAsync(driver.Stamp(), Generous, default)).Result);
         Assert.Equal(3, bmc.Logins);
+    }
+
+    [NeedsTheory("ipmitool", root: true)]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_bmc_that_has_refused_two_logins_and_works_again_gets_a_command_and_its_readings(bool isPowerOn)
+    {
+        using var bmc = new ScriptedBmc { AcceptedPassword = "not-yet", IsOn = !isPowerOn };
+        var driver = Driver(bmc);
+        await driver.ReadAsync(Generous, default);
+        _time.Advance(TimeSpan.FromSeconds(30));
+        await driver.ReadAsync(Generous, default);
+        bmc.AcceptedPassword = ScriptedBmc.Password;
+        _time.Advance(TimeSpan.FromSeconds(25));
+        Assert.Equal((Power.Unknown, 2), ((await driver.ReadAsync(Generous, default)).Power, bmc.Logins));
+
+        var command = isPowerOn ? driver.PowerOnAsync(Generous, default) : driver.ForceOffAsync(driver.Stamp(), Generous, default);
+        Assert.Equal(SwitchResult.Answered, (await command).Result);
+        Assert.Equal(isPowerOn ? Power.On : Power.Off, (await driver.ReadAsync(Generous, default)).Power);
+    }
+
+    [NeedsFact("ipmitool", root: true)]
+    public async Task Each_order_gets_one_login_however_often_its_command_is_repeated()
+    {
+        using var bmc = new ScriptedBmc { AcceptedPassword = "another" };
+        var driver = Driver(bmc);
+        string[] orders = ["drill", "fence", "another fence"];
+        foreach (var order in orders)
+        {
+            driver.NameOrder(order);
+            for (var command = 0; command < 5; command++)
+                Assert.Equal(SwitchResult.Unanswered, (await driver.ForceOffAsync(driver.Stamp(), Generous, default)).Result);
+        }
+        Assert.Equal(orders.Length, bmc.Logins);
     }
 
     /// <summary>Some builds of OpenBMC refuse the command (openbmc issue 3854).</summary>

@@ -35,7 +35,10 @@ internal sealed class ScriptedBmc : IDisposable
 
     public bool AnswersLogout { get; init; } = true;
 
-    public bool IsOn { get; private set; } = true;
+    /// <summary>The password that it has for the user now.</summary>
+    public string AcceptedPassword { get; set; } = Password;
+
+    public bool IsOn { get; set; } = true;
 
     public int Logins { get; private set; }
 
@@ -96,7 +99,7 @@ internal sealed class ScriptedBmc : IDisposable
     {
         // A repeated datagram is no new login.
         if (!body.AsSpan(8, 16).SequenceEqual(_clientRandom)) Logins++;
-        var password = Encoding.ASCII.GetBytes(Password);
+        var password = Encoding.ASCII.GetBytes(AcceptedPassword);
         byte[] user = [body[24], .. body[27..(28 + body[27])]];
         _clientRandom = body[8..24];
         _sessionKey = Mac(password, [.. _clientRandom, .. Zeros, .. user]);

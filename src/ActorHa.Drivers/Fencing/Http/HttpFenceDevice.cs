@@ -23,13 +23,19 @@ public abstract class HttpFenceDevice : IFenceDevice
     private readonly PasswordHint _hint;
     private readonly TimeSpan _ownTimeout;
 
-    private protected HttpFenceDevice(string? password, TimeSpan ownTimeout, TimeProvider? time) =>
+    private protected HttpFenceDevice(string? password, TimeSpan ownTimeout, TimeProvider? time)
+    {
         (_hint, _ownTimeout, Time) = (new([password]), ownTimeout, time ?? BootClock.Instance);
+        Pause = new(Time);
+    }
 
     /// <inheritdoc/>
     public abstract string Name { get; }
 
     private protected TimeProvider Time { get; }
+
+    /// <summary>The pause after a refused login. It holds back nothing unless the driver notes its refusals.</summary>
+    private protected LoginPause Pause { get; }
 
     /// <inheritdoc/>
     public virtual void Expect(HostHardware? hardware, Incarnation boot)
@@ -42,6 +48,9 @@ public abstract class HttpFenceDevice : IFenceDevice
 
     /// <inheritdoc/>
     public SwitchStamp? Stamp() => new HttpPowerOffStamp(Time.GetTimestamp());
+
+    /// <inheritdoc/>
+    public void NameOrder(string order) => Pause.NameOrder(order);
 
     /// <inheritdoc/>
     public async Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel)
@@ -105,6 +114,7 @@ public abstract class HttpFenceDevice : IFenceDevice
 
         async Task<SwitchAnswer> SendAsync(CancellationToken limit)
         {
+            Pause.NoteCommand(on);
             var send = await PrepareAsync(on, limit);
             return isInTime() ? await send() : late;
         }

@@ -37,10 +37,13 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
 
     public SwitchStamp? Stamp() => new FenceAgentStamp(time.GetTimestamp());
 
-    public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel) =>
-        FenceAgentStamp.WithinAsync(stamp, time, mayBegin => SwitchAsync(() => mayBegin() ? PowerDown : null, patience, cancel));
+    public void NameOrder(string order) => _tool.Pause.NameOrder(order);
 
-    public Task<SwitchAnswer> PowerOnAsync(TimeSpan patience, CancellationToken cancel) => SwitchAsync(() => PowerUp, patience, cancel);
+    public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel) =>
+        FenceAgentStamp.WithinAsync(stamp, time, mayBegin => SwitchAsync(on: false, () => mayBegin() ? PowerDown : null, patience, cancel));
+
+    public Task<SwitchAnswer> PowerOnAsync(TimeSpan patience, CancellationToken cancel) =>
+        SwitchAsync(on: true, () => PowerUp, patience, cancel);
 
     public async Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel)
     {
@@ -113,14 +116,20 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
     }
 
     /// <summary>A failed login counts as unanswered, so that the fencer goes on to the next level.</summary>
-    private async Task<SwitchAnswer> SwitchAsync(Func<string?> command, TimeSpan timeout, CancellationToken cancel)
+    private async Task<SwitchAnswer> SwitchAsync(bool on, Func<string?> command, TimeSpan timeout, CancellationToken cancel)
     {
         var sessionTimeout = Timeout(timeout);
-        var run = await _sessions.SwitchAsync(sessionTimeout, limit => _tool.RunAsync(command, sessionTimeout, limit), cancel);
+        var run = await _sessions.SwitchAsync(sessionTimeout, SendAsync, cancel);
         var isAnswered = ChassisSays(run, Answer) || ChassisSays(run, NotInPresentState);
         if (isAnswered) return new(SwitchResult.Answered, $"{Name}: the BMC has answered the command");
         return new(
             run.End == FenceProgramOutcome.NotStarted ? SwitchResult.NotSent : SwitchResult.Unanswered, $"{Name}: {_tool.WhyFailed(run)}");
+
+        Task<FenceProgramRun> SendAsync(CancellationToken limit)
+        {
+            _tool.Pause.NoteCommand(on);
+            return _tool.RunAsync(command, sessionTimeout, limit);
+        }
     }
 
     private TimeSpan Timeout(TimeSpan timeout) =>

@@ -14,8 +14,6 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
 
     private static readonly Lazy<string?> Home = new(MakeHome);
 
-    private readonly LoginPause _pause = new(time);
-
     /// <summary>
     /// A suite is always named: otherwise ipmitool asks the BMC for its suites, and waits 10 s for one that ignores the question
     /// (ipmitool issue 199).
@@ -27,21 +25,24 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
     /// <summary>The last run in which the BMC has refused the user or the password. During the pause it stands for every run.</summary>
     private FenceProgramRun? _refused;
 
+    /// <summary>The pause after a refused login.</summary>
+    internal LoginPause Pause { get; } = new(time);
+
     /// <summary>Runs commands, with the other cipher suite too if the BMC refuses the first.</summary>
     /// <param name="commands">Gives their lines when the process waits for them; null = send none.</param>
     /// <param name="timeout">For all of it.</param>
     /// <param name="cancel">Kills the process.</param>
     internal async Task<FenceProgramRun> RunAsync(Func<string?> commands, TimeSpan timeout, CancellationToken cancel)
     {
-        if (_pause.Lasts) return _refused!;
+        if (Pause.Lasts) return _refused!;
         var began = Stopwatch.GetTimestamp();
         var run = await OnceAsync();
         if (options.Cipher is null && RefusesCipher(run)) run = await OnceAsync();
-        if (Says(run, "RAW REQ")) _pause.NoteSuccess();
+        if (Says(run, "RAW REQ")) Pause.NoteSuccess();
         else if (RefusesPassword(run) || RefusesUser(run))
         {
             _refused = run;
-            _pause.NoteRefusal();
+            Pause.NoteRefusal();
         }
         return run;
 
@@ -61,7 +62,7 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
     internal string WhyFailed(FenceProgramRun run)
     {
         if (run.End is FenceProgramOutcome.NotStarted or FenceProgramOutcome.Flooded) return run.Why;
-        if (RefusesPassword(run)) return $"the BMC refuses the password of {options.User}, {_pause.Note}";
+        if (RefusesPassword(run)) return $"the BMC refuses the password of {options.User}, {Pause.Note}";
         if (RefusesUser(run)) return $"the BMC does not know the user {options.User}, or has disabled it for IPMI over LAN";
         if (Says(run, "insufficient resources")) return "the BMC has no free session: close its other IPMI sessions, or wait a minute";
         if (Says(run, "role", "Set Session Privilege Level", "rsp=0xd4"))

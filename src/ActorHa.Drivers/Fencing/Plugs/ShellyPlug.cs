@@ -16,7 +16,6 @@ public sealed class ShellyPlug : SmartPlug
 
     private readonly JsonEndpoint _endpoint;
     private readonly DigestLogin? _login;
-    private readonly LoginPause _pause;
     private readonly int _id;
 
     /// <exception cref="FormatException">An option is missing or wrong.</exception>
@@ -25,7 +24,6 @@ public sealed class ShellyPlug : SmartPlug
     {
         _id = int.Parse(plug);
         _login = password is null ? null : new("admin", password);
-        _pause = new(Time);
         _endpoint = new(Address, options);
     }
 
@@ -89,7 +87,7 @@ public sealed class ShellyPlug : SmartPlug
     /// <summary>A request that gets 401 or 429 was not carried out, so a command may be repeated, too.</summary>
     private async Task<JsonAnswer> SendAsync(string path, CancellationToken cancel)
     {
-        if (_pause.Lasts) throw new FenceDeviceException($"it has refused the password, {_pause.Note}");
+        if (Pause.Lasts) throw new FenceDeviceException($"it has refused the password, {Pause.Note}");
         var (wasChallenged, wasThrottled) = (false, false);
         while (true)
         {
@@ -99,8 +97,8 @@ public sealed class ShellyPlug : SmartPlug
                 wasChallenged = true;
                 continue;
             }
-            if (answer.IsSuccess) _pause.NoteSuccess();
-            else if (answer.Status == HttpStatusCode.Unauthorized) _pause.NoteRefusal();
+            if (answer.IsSuccess) Pause.NoteSuccess();
+            else if (answer.Status == HttpStatusCode.Unauthorized) Pause.NoteRefusal();
             if (answer.Status != HttpStatusCode.TooManyRequests) return answer;
             // A Shelly also answers 429 to a nonce that it has dropped, however often that is sent.
             _login?.Forget();

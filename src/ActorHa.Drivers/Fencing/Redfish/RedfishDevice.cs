@@ -21,7 +21,7 @@ public sealed class RedfishDevice : HttpFenceDevice
     public RedfishDevice(IReadOnlyDictionary<string, string> options, string password, string plug, TimeProvider? time = null)
         : base(password, TimeSpan.FromMilliseconds(long.Parse(JsonEndpoint.Option(options, "timeout-ms"))), time)
     {
-        (_session, _plug) = (new(options, password, Time), plug);
+        (_session, _plug) = (new(options, password, Pause), plug);
         _expected = new(null, Incarnation.None, Time.GetTimestamp());
     }
 

@@ -17,9 +17,9 @@ internal sealed class RedfishSession : IAsyncDisposable
     private Action<HttpRequestHeaders>? _login;
     private string? _path;
 
-    public RedfishSession(IReadOnlyDictionary<string, string> options, string password, TimeProvider time)
+    public RedfishSession(IReadOnlyDictionary<string, string> options, string password, LoginPause pause)
     {
-        (_user, _pause) = ((JsonEndpoint.Option(options, "user"), password), new(time));
+        (_user, _pause) = ((JsonEndpoint.Option(options, "user"), password), pause);
         Address = JsonEndpoint.AddressOf("https", options);
         _endpoint = new(Address, options);
     }
