@@ -3,7 +3,7 @@ using System.Net.NetworkInformation;
 
 namespace ActorHa.Agent.Os;
 
-/// <summary>Reads this host's network addresses, which are compared with those of its slot in a chassis.</summary>
+/// <summary>Reads this host's network addresses, which identify its machine, and its slot in a chassis.</summary>
 public static class NetworkAddresses
 {
     /// <summary>Whether one of this machine's interfaces has an IP address.</summary>
@@ -13,26 +13,27 @@ public static class NetworkAddresses
     /// <summary>
     /// MAC addresses, lower case with colons, sorted, each once. Interfaces without one (loopback, tunnels) are left out.
     /// </summary>
-    /// <param name="interfaces">
-    /// The names of the interfaces; empty = all, including bridges and VMs' taps. Extra addresses do no harm, because the slot's
-    /// addresses are looked up in this list.
-    /// </param>
+    /// <param name="interfaces">The names of the interfaces; empty = the machine's own <see cref="NetworkCards"/>.</param>
     /// <exception cref="InvalidDataException">A named interface does not exist: a misspelt name must not shrink the proof.</exception>
     /// <param name="sysfs">The sysfs folder of the interfaces.</param>
     public static IReadOnlyList<string> Macs(IReadOnlyCollection<string> interfaces, string sysfs = "/sys/class/net")
     {
+        var addresses = interfaces.Count == 0 ? NetworkCards.Addresses(sysfs) : OfNamed(interfaces, sysfs);
+        return [.. addresses.Distinct().Order(StringComparer.Ordinal)];
+    }
+
+    private static IEnumerable<string> OfNamed(IReadOnlyCollection<string> interfaces, string sysfs)
+    {
         var all = NetworkInterface.GetAllNetworkInterfaces();
         var missing = interfaces.Where(name => all.All(i => i.Name != name)).ToList();
         if (missing.Count > 0) throw new InvalidDataException($"no such network interface: {string.Join(", ", missing)}");
-        return [.. all
-            .Where(i => interfaces.Count == 0 || interfaces.Contains(i.Name))
+        return all
+            .Where(i => interfaces.Contains(i.Name))
             .Where(i => i.NetworkInterfaceType != NetworkInterfaceType.Loopback)
             .Select(i => i.GetPhysicalAddress().GetAddressBytes())
             .Where(mac => mac.Length == 6 && mac.Any(b => b != 0))
             .Select(Write)
-            .Concat(Permanent(interfaces, sysfs))
-            .Distinct()
-            .Order(StringComparer.Ordinal)];
+            .Concat(Permanent(interfaces, sysfs));
     }
 
     /// <summary>
@@ -42,10 +43,8 @@ public static class NetworkAddresses
     private static IEnumerable<string> Permanent(IReadOnlyCollection<string> interfaces, string sysfs)
     {
         if (!Directory.Exists(sysfs)) return [];
-        var cards = interfaces.Count == 0
-            ? Directory.EnumerateDirectories(sysfs)
-            : interfaces.SelectMany(name => WithAllBelow(Path.Combine(sysfs, name)));
-        return cards
+        return interfaces
+            .SelectMany(name => WithAllBelow(Path.Combine(sysfs, name)))
             .Select(card => Path.Combine(card, "bonding_slave", "perm_hwaddr"))
             .Where(File.Exists)
             .Select(address => File.ReadAllText(address).Trim().ToLowerInvariant());

@@ -1,4 +1,3 @@
-using System.Net.NetworkInformation;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Tests.History;
 using ActorHa.Core;
@@ -37,19 +36,6 @@ public class HostFactsTests
         Assert.DoesNotContain("00:00:00:00:00:00", macs);
         Assert.Equal(macs.Distinct().Order(StringComparer.Ordinal), macs);
         Assert.Equal("00:1e:67:0a:bc:0d", NetworkAddresses.Write([0, 0x1e, 0x67, 0x0a, 0xbc, 0x0d]));
-        foreach (var one in NetworkInterface.GetAllNetworkInterfaces()) Assert.Subset(
-            macs.ToHashSet(), NetworkAddresses.Macs([one.Name]).ToHashSet());
-    }
-
-    /// <summary>Bonded cards all show the bond's address; the chassis knows the one that each was built with.</summary>
-    [Fact]
-    public void A_bonded_card_is_known_by_its_own_address_too()
-    {
-        using var folder = new TempFolder();
-        folder.File("eno1/bonding_slave/perm_hwaddr", "00:1E:67:0A:0B:0C\n");
-        folder.File("eno2/address", "02:00:00:00:00:01\n");
-        Assert.Contains("00:1e:67:0a:0b:0c", NetworkAddresses.Macs([], folder.Path));
-        Assert.DoesNotContain("02:00:00:00:00:01", NetworkAddresses.Macs([], folder.Path));
     }
 
     /// <summary>Folders as Linux 6.1 links them. A named interface must exist: the loopback plays the bridge.</summary>
