@@ -85,7 +85,7 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
         {
             if (_power) return;
             _bootId = Guid.NewGuid().ToString();
-            network.Plug(Name, member.Macs[0]);
+            network.Plug(Name, member.Macs);
             try
             {
                 group.Create();

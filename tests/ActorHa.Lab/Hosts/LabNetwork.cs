@@ -42,7 +42,7 @@ public sealed class LabNetwork(SiteDescription site)
         In(Switch, "link add br0 type bridge stp_state 0 mcast_snooping 0\nlink set br0 up\nlink set lo up\n");
         if (site.DirectLink) In(Switch, "link add br1 type bridge stp_state 0 mcast_snooping 0\nlink set br1 up\n");
         if (site.WitnessRoundTripMs > 0) DistantLine.Start(site, NamespaceFile(Switch));
-        Plug(site.Chassis.Name, [0x02, 0x41, 0x48, 0x00, 0x02, 0x00]);
+        Plug(site.Chassis.Name, [[0x02, 0x41, 0x48, 0x00, 0x02, 0x00]]);
         In(site.Chassis.Name, $"link set lo up\naddr add {site.Chassis.Address}/{site.PrefixLength} dev eth0\nlink set eth0 up\n");
         foreach (var host in site.Members.Where(member => member.BmcAddress is not null)) SetBmc(host.Name, isReachable: true);
     }
@@ -56,7 +56,7 @@ public sealed class LabNetwork(SiteDescription site)
     /// Never the namespace of an earlier life: its kernel still sends for the dead host's connections, and the rebooted
     /// host would inherit them.
     /// </summary>
-    public void Plug(string host, byte[] mac)
+    public void Plug(string host, IReadOnlyList<byte[]> macs)
     {
         lock (_gate)
         {
@@ -66,12 +66,13 @@ public sealed class LabNetwork(SiteDescription site)
                 Ip("netns", "del", Namespace(host));
             }
             Ip("netns", "add", Namespace(host));
-            In(Switch, $"link add p-{host} type veth peer name eth0 address {Text(mac)} netns {Namespace(host)}\n"
+            In(Switch, $"link add p-{host} type veth peer name eth0 address {Text(macs[0])} netns {Namespace(host)}\n"
                 + $"link set p-{host} master {BridgeOf(host)} up\n");
             if (BridgeOf(host) == DistantLine.Bridge) In(host, $"link set eth0 mtu {DistantLine.Mtu}\n");
             if (HasDirectLink(host))
             {
-                In(Switch, $"link add d-{host} type veth peer name eth1 netns {Namespace(host)}\nlink set d-{host} master br1 up\n");
+                In(Switch, $"link add d-{host} type veth peer name eth1 address {Text(macs[1])} netns {Namespace(host)}\n"
+                    + $"link set d-{host} master br1 up\n");
                 In(host, $"addr add {site.DirectAddress(host)}/24 dev eth1\nlink set eth1 up\n");
             }
             if (_cuts.Any(c => c.To == host) || _deaf.Contains(host)) Enforce(host);

@@ -52,6 +52,9 @@ public sealed record LabPaths(string Dir)
     /// <summary>The host's configuration and secrets.</summary>
     public string Etc(string host) => Path.Combine(Home(host), "etc");
 
+    /// <summary>A script that a host without systemd runs at each boot, before its network is up. Only tests write one.</summary>
+    public string AtBoot(string host) => Path.Combine(Etc(host), "at-boot");
+
     /// <summary>The host's logs.</summary>
     public string Logs(string host) => Path.Combine(Home(host), "log");
 

@@ -113,7 +113,6 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
               state-dir = "{{paths.Disk(member.Name)}}/actorha"
               api-socket = "/run/actorha/agent.sock"
               boot-id-file = "/run/boot_id"
-              interfaces = ["eth0"]
               heartbeat { listen = "{{member.Address}}:{{HeartbeatPort}}", key-file = "{{etc}}/heartbeat.key" }
               peers {
             {{string.Join("\n", peers)}}

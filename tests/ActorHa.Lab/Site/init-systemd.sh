@@ -23,6 +23,9 @@ mkdir -p /run/lab/units /run/lab/none /run/lock /opt/actorha
 echo "$LAB_BOOT_ID" >/run/boot_id
 mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
 mount -t cgroup2 cgroup2 /sys/fs/cgroup
+# The machine's /sys lists the interfaces of the machine's namespace, which would give all hosts the same network cards.
+mount --mkdir -t sysfs sysfs /run/lab/sys
+for folder in class/net devices/virtual/net; do mount --bind "/run/lab/sys/$folder" "/sys/$folder"; done
 
 # /etc: the machine's, without what was installed in it, with what an administrator of this host would have written.
 cp -a /etc /run/lab/etc

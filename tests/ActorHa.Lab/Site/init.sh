@@ -31,6 +31,13 @@ cover_etcdctl() {
   install "$LAB_HOME/etc/etcdctl" /run/lab/etcdctl.sh && mount --bind "$real" /run/lab/etcdctl && mount --bind /run/lab/etcdctl.sh "$real"
 }
 
+# The machine's /sys lists the interfaces of the machine's namespace, which would give all hosts the same network cards.
+cover_interfaces() {
+  local folder
+  mount --mkdir -t sysfs sysfs /run/lab/sys || return
+  for folder in class/net devices/virtual/net; do mount --bind "/run/lab/sys/$folder" "/sys/$folder" || return; done
+}
+
 boot() {
   mount -t tmpfs -o mode=755 run /run || die "cannot mount /run"
   mount -t tmpfs -o mode=1777 shm /dev/shm || die "cannot mount /dev/shm"
@@ -48,9 +55,12 @@ boot() {
   [ ! -e "$LAB_HOME/etc/power-state" ] || mount --bind "$LAB_HOME/etc/power-state" /sys/power/state || die "cannot cover /sys/power/state"
   # The machine's own domains are no guests of this host. A host with libvirt mounts its own folder over this.
   [ ! -d /etc/libvirt/qemu ] || mount -t tmpfs -o mode=755 domains /etc/libvirt/qemu || die "cannot cover /etc/libvirt/qemu"
+  cover_interfaces || die "cannot cover /sys/class/net"
   cover_etcdctl || die "cannot cover etcdctl"
   hostname "$LAB_HOST" || die "cannot set the host name"
   echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6 2>/dev/null
+  # What a test wants done before the network is up.
+  [ ! -e "$LAB_HOME/etc/at-boot" ] || bash -e "$LAB_HOME/etc/at-boot" || die "at-boot has failed"
   local device=eth0
   if [ -e "$LAB_HOME/etc/bridge" ]; then
     device=vmbr0
