@@ -67,6 +67,13 @@ public abstract class SiteTests<TSite>(TSite site, ITestOutputHelper output) : I
         site.IsUnfinished = false;
     }
 
+    /// <summary>Hears the referee's verdict and leaves the site as it is, for the only test of a class.</summary>
+    protected async Task JudgeLastTestAsync()
+    {
+        await JudgeAsync();
+        site.IsUnfinished = false;
+    }
+
     /// <summary>Hears the referee's verdict, and gives the next test a new site.</summary>
     protected async Task RenewAsync()
     {
