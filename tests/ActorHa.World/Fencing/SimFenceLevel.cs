@@ -61,6 +61,12 @@ public sealed class SimFenceLevel(WorldModel world)
     /// <summary>Time from SET to darkness.</summary>
     public TimeSpan OffLatency { get; set; } = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>How long a BMC or a plug's meter still shows a host as running after it has lost its power.</summary>
+    public TimeSpan ShowsOffAfter { get; set; }
+
+    /// <summary>Whether a machine's device is unreachable now, for a reason that only its site knows.</summary>
+    public Predicate<SimMachine>? IsUnreachable { get; set; }
+
     /// <summary>Holds SETs back until released (a SET that arrives late).</summary>
     public bool Holds { get; set; }
 
@@ -236,6 +242,7 @@ public sealed class SimFenceLevel(WorldModel world)
     {
         if (Silent || !world.Network.ReachesChassis(by)) return false;
         if (target.BmcIsDead && this == world.Chassis) return false;
+        if (IsUnreachable?.Invoke(target) == true) return false;
         return Kind switch
         {
             DeviceKind.Bmc => target.Supply.RunsBmc,
@@ -246,6 +253,8 @@ public sealed class SimFenceLevel(WorldModel world)
 
     private Power PowerOf(SimMachine machine)
     {
+        var isLate = !machine.Powered && world.Time.Now - machine.DarkAt < ShowsOffAfter;
+        if (isLate) return Kind.IsOutlet() && !machine.Supply.IsOutletOn ? Power.Unknown : Power.On;
         if (!Kind.IsOutlet()) return machine.Powered ? Power.On : Power.Off;
         if (!machine.Supply.IsOutletOn) return Power.Off;
         return Kind == DeviceKind.Plug && !machine.Powered ? Power.NoLoad : Power.On;
