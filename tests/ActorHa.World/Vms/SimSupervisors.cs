@@ -107,7 +107,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         {
             LocalDisk = isLocal ? "its disk is on storage that is not shared" : "",
             IsUnderOtherHa = false,
-            NeedsOthersOff = !isLocal && world.Corosync.LacksVotes(member),
+            NeedsOthersOff = !world.Storage.Local.ContainsKey(vm) && world.Corosync.LacksVotes(member),
             WasDefinedHere = !isLocal && member.Hypervisor.Defined.Contains(vm),
             Disks = UnknownDisks(vm),
             Identity = identity,
