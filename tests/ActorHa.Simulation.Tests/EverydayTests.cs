@@ -1,8 +1,9 @@
+using ActorHa.Core;
 using ActorHa.Simulation.Everyday;
 
 namespace ActorHa.Simulation.Tests;
 
-/// <summary>The comparison can fail: each price covers only what it states.</summary>
+/// <summary>The comparison can fail: an event pays only the prices that it names, and each only within its bounds.</summary>
 public sealed class EverydayTests
 {
     private const int Mail = 0, Voice = 2;
@@ -10,10 +11,9 @@ public sealed class EverydayTests
     private readonly Outcome _with = new();
     private readonly Outcome _without = new();
 
-    /// <summary>The first host was silent for 30 s and was fenced, and mail has failed over.</summary>
+    /// <summary>The first host was fenced, and mail has failed over.</summary>
     public EverydayTests()
     {
-        _without.Hosts[0].Silent = 30;
         (_with.Hosts[0].Cuts, _with.Hosts[0].Boot) = (1, 120);
         (_with.Guests[Mail].HasMoved, _with.Guests[Mail].Restarts) = (true, 1);
         (_with.Guests[Voice].Down, _with.Guests[Voice].Restarts) = (140, 1);
@@ -23,9 +23,12 @@ public sealed class EverydayTests
     public void A_fence_that_brings_a_guest_back_is_listed() => Assert.Empty(Unlisted());
 
     [Fact]
-    public void A_fence_for_a_short_silence_is_not()
+    public void A_fence_that_the_event_does_not_name_is_not() => Assert.Contains(HarmKind.Restart, Unlisted(Prices.Reset));
+
+    [Fact]
+    public void A_reset_is_not_listed_as_a_fence()
     {
-        _without.Hosts[0].Silent = 8;
+        _with.Hosts[0].Resets = 1;
         Assert.Contains(HarmKind.Restart, Unlisted());
     }
 
@@ -43,10 +46,19 @@ public sealed class EverydayTests
         Assert.Equal([HarmKind.HostOff, HarmKind.NeedsPerson], Unlisted());
     }
 
-    [Fact]
-    public void A_loss_beyond_the_bound_and_a_wait_beyond_the_boot_are_not_listed()
+    [Theory]
+    [InlineData(Prices.StaysOff, false)]
+    [InlineData(Prices.OffUntilTheOthersBoot, true)]
+    public void A_host_may_stay_off_for_good_only_if_the_event_says_so(Prices price, bool fails)
     {
-        (_with.Guests[Mail].LostWrites, _with.Guests[Voice].Down) = (301, 181);
+        _with.Hosts[0].IsOff = true;
+        Assert.Equal(fails, Unlisted(price).Contains(HarmKind.HostOff));
+    }
+
+    [Fact]
+    public void A_loss_beyond_the_bound_and_a_wait_beyond_the_boots_are_not_listed()
+    {
+        (_with.Guests[Mail].LostWrites, _with.Guests[Voice].Down) = (301, 241);
         Assert.Equal([HarmKind.LostWrites, HarmKind.DownLonger], Unlisted());
     }
 
@@ -60,9 +72,68 @@ public sealed class EverydayTests
         Assert.Equal(fails, Unlisted(failedHost: 0).Contains(HarmKind.NoHelp));
     }
 
-    private List<HarmKind> Unlisted(int? failedHost = null)
+    [Fact]
+    public void A_guest_that_boots_is_down_for_a_minute_more_on_both_sites()
     {
-        var comparison = new Comparison(EverydaySite.All[0], new("", "", _ => { }) { FailedHost = failedHost }, _with, _without);
+        var result = Play("applejack crashes and reboots");
+        Assert.InRange(result.Plain.Guests[Mail].Down, 179, 181);
+        Assert.InRange(result.Protected.Guests[Mail].Down, 65, 80);
+    }
+
+    [Fact]
+    public void A_lost_port_grace_fails_the_table()
+    {
+        const string Event = "the switch restarts for 25 s, and the port of applejack takes 30 s more";
+        Assert.Empty(Play(Event).Worse);
+        AssertUnlistedCut(Play(Event, timers => timers with { PortGrace = TimeSpan.FromSeconds(1) }));
+    }
+
+    [Fact]
+    public void A_cut_after_several_short_drops_fails_the_table()
+    {
+        const string Event = "the link of applejack drops four times for 3 s, 2 s apart";
+        Assert.Empty(Play(Event).Worse);
+        AssertUnlistedCut(Play(Event, timers => timers with { SuspectAfter = TimeSpan.FromSeconds(2) }));
+    }
+
+    [Fact]
+    public void The_servers_may_be_reset_only_if_an_agent_stays_down_or_a_host_stands_still()
+    {
+        var servers = EverydaySite.All.Single(site => site.Name == "servers");
+        var groups = EverydayEvent.On(servers).Where(one => one.MayPay.HasFlag(Prices.Reset)).Select(one => one.Group);
+        Assert.Equal(["a member stalls for 30 s or 5 min", "an agent is down for 2 min"], groups.Distinct());
+    }
+
+    private static void AssertUnlistedCut(Comparison result)
+    {
+        Assert.Equal(1, result.Protected.Hosts[0].Cuts);
+        Assert.Contains(result.Worse, worse => worse is { Harm.Kind: HarmKind.Restart, Price: null });
+    }
+
+    /// <summary>Plays one of the table's events on the site with only BMCs, after its timers were changed.</summary>
+    private static Comparison Play(string name, Func<Timers, Timers>? change = null)
+    {
+        var site = EverydaySite.All.Single(one => one.Name == "bmc");
+        var happening = EverydayEvent.On(site).Single(one => one.Name == name);
+        return Comparison.Of(site, happening with { Play = ChangeAndPlay });
+
+        void ChangeAndPlay(SiteControls controls)
+        {
+            var s = controls.World.Journal.State;
+            var isProtected = s.ConfigNumber > 0;
+            if (isProtected && change is not null)
+            {
+                var changed = s.Config with { Timers = change(s.Config.Timers) };
+                controls.World.Admin.Command(new ApplyConfig("text", "changed", changed, s.ConfigNumber, "operator"));
+            }
+            controls.After(5, () => happening.Play(controls));
+        }
+    }
+
+    private List<HarmKind> Unlisted(Prices mayPay = Prices.Fence, int? failedHost = null)
+    {
+        var happening = new EverydayEvent("", "", _ => { }) { MayPay = mayPay, FailedHost = failedHost };
+        var comparison = new Comparison(EverydaySite.All[0], happening, _with, _without);
         return [.. comparison.Worse.Where(worse => worse.Price is null).Select(worse => worse.Harm.Kind)];
     }
 }

@@ -83,8 +83,11 @@ public sealed record Comparison(EverydaySite Site, EverydayEvent Event, Outcome 
         var longer = with.Down - without.Down;
         if (with.NeedsPerson) yield return Of(HarmKind.NeedsPerson, "needs a person");
         else if (longer > Minute) yield return Of(HarmKind.DownLonger, $"is down {longer:0} s longer", longer);
-        if (with.Restarts > without.Restarts || with.UncleanRestarts > without.UncleanRestarts)
-            yield return Of(HarmKind.Restart, "is restarted");
+
+        var handOvers = Event.FirstToShutDown == guest.Home && guest.FailsOver ? 1 : 0;
+        var bootsMoreOften = with.Restarts > without.Restarts + handOvers;
+        var crashesMoreOften = with.UncleanRestarts > without.UncleanRestarts;
+        if (bootsMoreOften || crashesMoreOften) yield return Of(HarmKind.Restart, "is restarted");
 
         Harm Of(HarmKind kind, string what, double seconds = 0) => new(kind, guest.Home, guest, $"{guest.Name} {what}", seconds);
     }

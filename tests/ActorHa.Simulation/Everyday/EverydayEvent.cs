@@ -9,20 +9,47 @@ namespace ActorHa.Simulation.Everyday;
 /// <param name="Play">Begins it.</param>
 public sealed record EverydayEvent(string Group, string Name, Action<SiteControls> Play)
 {
+    /// <summary>The row of the events in which only etcd has a fault.</summary>
+    internal const string EtcdTrouble = "etcd is slow or down on both hosts";
+
+    /// <summary>The row of the drops that end just after <c>suspect-after</c>.</summary>
+    internal const string MediumDrop = "a link drops for 11 to 29 s";
+
+    /// <summary>The row of the longer drops.</summary>
+    internal const string LongDrop = "a link drops for 30 s";
+
+    // The times that the manual states, in seconds. They are not read from the product, so that a changed timer fails the table.
+    private const int SuspectAfter = 10;
+    private const int IsolationLimit = 120;
+    private const int WatchdogTimeout = 10;
+    private const int SurvivesWithoutMajority = 60;
+
     private static readonly int[] Hosts = [0, 1];
     private static readonly int[] Members = [0, 1, Witness];
 
     /// <summary>The host that fails, if any. Its guests must be back sooner than without ActorHa, or a person must be called.</summary>
     public int? FailedHost { get; init; }
 
-    /// <summary>False if a member is away already, so that no failover is possible.</summary>
-    public bool BeginsWithAllMembers { get; init; } = true;
+    /// <summary>
+    /// The host that hands its guests to the other before that is shut down too, if any. Both sites restart those guests, and their
+    /// time on the other host counts only as the 60 s of one more boot.
+    /// </summary>
+    public int? FirstToShutDown { get; init; }
+
+    /// <summary>The only prices that it may pay. Any other worse result fails the table.</summary>
+    public Prices MayPay { get; init; }
 
     /// <summary>All events that can happen to this site.</summary>
     public static IEnumerable<EverydayEvent> On(EverydaySite site) =>
     [
-        .. Interruptions(site, Members, isLongToo: true), .. PowerFailures(site), .. Hosts.SelectMany(PlannedWork),
-        .. Hosts.SelectMany(host => Failures(site, host)), .. Members.SelectMany(member => WhileAway(site, member)),
+        .. Interruptions(site, Members, isLongToo: true),
+        .. Hosts.SelectMany(host => MoreDrops(site, host)),
+        .. EtcdFaults(),
+        .. PowerFailures(site),
+        .. Hosts.SelectMany(host => UpsShutdowns(site, host)),
+        .. Hosts.SelectMany(PlannedWork),
+        .. Hosts.SelectMany(host => Failures(site, host)),
+        .. site.IsDeviceVariant ? [] : Members.SelectMany(member => WhileAway(site, member)),
         .. LineOutages(site),
     ];
 
@@ -34,20 +61,28 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
         {
             foreach (var seconds in Lengths(8, 3, 30, 300))
             {
-                var group = seconds < 10 ? "for up to 8 s" : "for 30 s or 5 min";
-                yield return new($"a link drops {group}", $"the link of {NameOf(member)} drops for {seconds} s",
-                    controls => controls.DropLink(member, seconds));
-                yield return new($"a member stalls {group}", $"{NameOf(member)} stalls for {seconds} s",
-                    controls => Stall(controls, member, seconds));
+                yield return Drop(site, member, seconds);
+                yield return new($"a member stalls for {(seconds < 10 ? "up to 8 s" : "30 s or 5 min")}",
+                    $"{NameOf(member)} stalls for {seconds} s",
+                    controls => Stall(controls, member, seconds))
+                {
+                    MayPay = member != Witness && seconds > SuspectAfter ? Prices.Fence | Prices.Reset : Prices.None,
+                };
             }
             foreach (var seconds in Lengths(5, 1, 120))
                 yield return new($"an agent is down for {(seconds < 10 ? "up to 5 s" : "2 min")}",
                     $"the agent of {NameOf(member)} crashes and is back after {seconds} s",
-                    controls => CrashAgent(controls, member, seconds));
+                    controls => CrashAgent(controls, member, seconds))
+                {
+                    MayPay = member != Witness && seconds > WatchdogTimeout ? Prices.Reset : Prices.None,
+                };
             foreach (var seconds in Lengths(25, 5, 180))
                 yield return new($"the switch restarts for {(seconds < 60 ? "up to 55 s" : "3.5 min")}",
                     $"the switch restarts for {seconds} s, and the port of {NameOf(member)} takes 30 s more",
-                    controls => Array.ForEach(Members, port => controls.DropLink(port, port == member ? seconds + 30 : seconds)));
+                    controls => Array.ForEach(Members, port => controls.DropLink(port, port == member ? seconds + 30 : seconds)))
+                {
+                    MayPay = !site.HasSecondLink && seconds > SurvivesWithoutMajority ? Prices.Reset : Prices.None,
+                };
             foreach (var seconds in Lengths(30, 300))
                 yield return member == Witness
                     ? new("the witness restarts", $"the witness restarts for {seconds} s", controls => Reboot(controls, member, seconds))
@@ -67,6 +102,58 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
         IEnumerable<int> Lengths(int usual, params int[] others) => isLongToo ? others.Append(usual).Order() : [usual];
     }
 
+    private static EverydayEvent Drop(EverydaySite site, int member, int seconds)
+    {
+        var group = seconds switch
+        {
+            < SuspectAfter => "a link drops for up to 9 s",
+            < 30 => MediumDrop,
+            30 => LongDrop,
+            _ => "a link drops for 5 min",
+        };
+        return new(group, $"the link of {NameOf(member)} drops for {seconds} s", controls => controls.DropLink(member, seconds))
+        {
+            MayPay = member == Witness ? Prices.None : PricesOfDrop(site, seconds),
+        };
+    }
+
+    private static Prices PricesOfDrop(EverydaySite site, int seconds)
+    {
+        if (site.HasSecondLink) return seconds > IsolationLimit ? Prices.Fence : Prices.None;
+
+        // Nobody reaches the BMC of a host whose port is down, so only its watchdog can fence it.
+        if (site.BmcSharesPort) return seconds > SurvivesWithoutMajority ? Prices.Fence | Prices.Reset : Prices.None;
+        return seconds > SuspectAfter ? Prices.Fence : Prices.None;
+    }
+
+    private static IEnumerable<EverydayEvent> MoreDrops(EverydaySite site, int host)
+    {
+        foreach (var seconds in (int[])[9, 11, 13, 20, 29]) yield return Drop(site, host, seconds);
+        foreach (var (seconds, gap) in ((int, int)[])[(3, 2), (8, 5)])
+            yield return new("a link drops four times for up to 8 s",
+                $"the link of {NameOf(host)} drops four times for {seconds} s, {gap} s apart",
+                controls =>
+                {
+                    foreach (var drop in Enumerable.Range(0, 4))
+                        controls.After(drop * (seconds + gap), () => controls.DropLink(host, seconds));
+                });
+    }
+
+    private static IEnumerable<EverydayEvent> EtcdFaults()
+    {
+        foreach (var seconds in (int[])[20, 120])
+            yield return OnBothHosts("needs 6 s for a sync", seconds,
+                (world, host, isSlow) => world.Journal.SlowDisk(host, TimeSpan.FromSeconds(isSlow ? 6 : 0)));
+        foreach (var seconds in (int[])[5, 12, 120])
+            yield return OnBothHosts("is down", seconds, (_, host, isDown) => host.EtcdUp = !isDown);
+
+        static EverydayEvent OnBothHosts(string what, int seconds, Action<WorldModel, SimMember, bool> setFault) =>
+            new(EtcdTrouble, $"etcd {what} on both hosts for {seconds} s", controls =>
+            {
+                foreach (var host in controls.World.Hosts) controls.For(seconds, isOn => setFault(controls.World, host, isOn));
+            });
+    }
+
     private static IEnumerable<EverydayEvent> LineOutages(EverydaySite site)
     {
         const string Group = "the witness's line fails";
@@ -82,22 +169,30 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     {
         const string Together = "the power fails, and all return together";
         const string Apart = "the power fails, and they return up to 10 min apart";
+        const Prices OfALateMember = Prices.Fence | Prices.Majority | Prices.BootWait;
+        int[] lengths = site.IsDeviceVariant ? [10] : [10, 900];
         int[][] orders = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]];
-        foreach (var seconds in (int[])[10, 900])
+        foreach (var seconds in lengths)
         {
             var fails = $"the power fails for {seconds} s";
             yield return new(Together, fails, controls => FailPower(controls, _ => seconds));
             foreach (var order in orders)
                 foreach (var gap in (int[])[40, 300])
                     yield return new(Apart, $"{fails}, and returns {gap} s apart to {string.Join(", ", order.Select(NameOf))}",
-                        controls => FailPower(controls, member => seconds + (gap * Array.IndexOf(order, member))));
+                        controls => FailPower(controls, member => seconds + (gap * Array.IndexOf(order, member))))
+                    {
+                        MayPay = OfALateMember,
+                    };
             foreach (var host in Hosts)
                 foreach (var slower in (int[])[80, 300])
                     yield return new(Apart, $"{fails}, and {NameOf(host)} boots {slower} s longer", controls =>
                     {
                         controls.Machine(host).BootTime = TimeSpan.FromSeconds(HostBoot + slower);
                         FailPower(controls, _ => seconds);
-                    });
+                    })
+                    {
+                        MayPay = OfALateMember,
+                    };
             if (!site.HasSharedStorage) continue;
             yield return new(Apart, $"{fails}, and the storage is ready 600 s later", controls =>
             {
@@ -105,6 +200,23 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
                 foreach (var host in Hosts) controls.For(seconds + 600, isMissing => controls.Machine(host).StorageMissing = isMissing);
             });
         }
+    }
+
+    private static IEnumerable<EverydayEvent> UpsShutdowns(EverydaySite site, int first)
+    {
+        const string Group = "a UPS shuts the hosts down in turn";
+        var name = $"{Group}, {NameOf(first)} first, and cuts its output";
+        yield return new(Group, name, controls => ShutDownInTurn(controls, first)) { FirstToShutDown = first };
+        if (site.Devices is not [DeviceKind.Plug]) yield break;
+        yield return new($"{Group}, without a QDevice", $"without a QDevice, {name}", controls =>
+        {
+            controls.World.Corosync.HasQDevice = false;
+            controls.After(30, () => ShutDownInTurn(controls, first));
+        })
+        {
+            FirstToShutDown = first,
+            MayPay = Prices.OffUntilTheOthersBoot,
+        };
     }
 
     private static IEnumerable<EverydayEvent> PlannedWork(int host)
@@ -123,17 +235,25 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
         yield return Failure("a host crashes and reboots", "crashes and reboots", controls => controls.Crash(host));
         yield return Failure("a host hangs", "hangs", controls => controls.Machine(host).Freeze(kernelLives: false));
         foreach (var seconds in (int[])[30, 600])
-            yield return Failure("a cord is pulled", $"loses its cord for {seconds} s",
-                controls => controls.For(seconds, isOut => controls.Machine(host).Supply.SetCord(!isOut)));
+            yield return Failure("a cord is pulled", $"loses its cord for {seconds} s", controls => PullCord(controls, host, seconds));
+        foreach (var seconds in (int[])[1, 5])
+            yield return Failure("one host's supply dips for up to 5 s", $"has a dip in its supply for {seconds} s",
+                controls => PullCord(controls, host, seconds));
+
+        // The result depends on the second in which the power returns. The first host has more to lose, so it gets each of them.
+        foreach (var seconds in host == 0 ? Enumerable.Range(16, 6) : [18])
+            yield return Failure("a cord returns after 16 to 21 s", $"has a dip in its supply for {seconds} s",
+                controls => PullCord(controls, host, seconds));
         if (!site.IsProxmox) yield break;
-        yield return Failure("a host crashes while the QDevice is stopped", "crashes while the QDevice is stopped", controls =>
+        var withoutVote = Failure("a host crashes while the QDevice is stopped", "crashes while the QDevice is stopped", controls =>
         {
             controls.World.Corosync.IsQDeviceDead = true;
             controls.Crash(host);
         });
+        yield return withoutVote with { MayPay = Prices.Fence | Prices.StaysOff };
 
         EverydayEvent Failure(string group, string what, Action<SiteControls> play) =>
-            new(group, $"{NameOf(host)} {what}", play) { FailedHost = host };
+            new(group, $"{NameOf(host)} {what}", play) { FailedHost = host, MayPay = Prices.Fence };
     }
 
     private static IEnumerable<EverydayEvent> WhileAway(EverydaySite site, int away) =>
@@ -145,10 +265,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
             {
                 controls.TakeAway(away, 200);
                 controls.After(60, () => brief.Play(controls));
-            })
-        {
-            BeginsWithAllMembers = false,
-        };
+            });
 
     private static void Stall(SiteControls controls, int member, int seconds)
     {
@@ -166,6 +283,18 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     {
         controls.Machine(member).BootTime = TimeSpan.FromSeconds(seconds);
         controls.ShutDown(member, controls.Machine(member).PowerOn);
+    }
+
+    private static void PullCord(SiteControls controls, int host, int seconds) =>
+        controls.For(seconds, isOut => controls.Machine(host).Supply.SetCord(!isOut));
+
+    private static void ShutDownInTurn(SiteControls controls, int first)
+    {
+        // The first host is off before its guests have started on the second, so it cannot vote for those starts.
+        controls.ShutDown(first, () => { }, offWithin: 0.002);
+        controls.After(120, () => controls.ShutDown(1 - first, () => { }));
+        controls.After(215, () => controls.ShutDown(Witness, () => { }));
+        controls.After(220, () => FailPower(controls, _ => 30));
     }
 
     private static void FailPower(SiteControls controls, Func<int, int> secondsOf)

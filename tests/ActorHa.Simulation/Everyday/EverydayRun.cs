@@ -23,6 +23,9 @@ internal sealed class EverydayRun
     private readonly Dictionary<VmName, HashSet<SimGuest>> _processes =
         EverydaySite.Guests.ToDictionary(guest => guest.Name, _ => new HashSet<SimGuest>());
 
+    /// <summary>The seconds for which each guest must still run until it has booted. A live migration does not change them.</summary>
+    private readonly Dictionary<VmName, double> _bootLeft = EverydaySite.Guests.ToDictionary(guest => guest.Name, _ => 0.0);
+
     public EverydayRun(EverydaySite site)
     {
         _site = site;
@@ -115,12 +118,21 @@ internal sealed class EverydayRun
         var host = HostOf(guest);
         if (host is not null)
         {
-            _processes[guest.Name].Add(host.Hypervisor.ProcessOf(guest.Name)!.Guest);
+            var process = host.Hypervisor.ProcessOf(guest.Name)!.Guest;
+            var isNew = _processes[guest.Name].Add(process);
+            if (isNew && !process.CameByMigration) _bootLeft[guest.Name] = SiteControls.GuestBoot;
             outcome.HasMoved |= host.Number != guest.Home;
         }
 
         outcome.NeedsPerson = host is null || !Serves(host, guest);
-        if (!outcome.NeedsPerson) return;
+        if (!outcome.NeedsPerson)
+        {
+            var booting = Math.Min(Step, _bootLeft[guest.Name]);
+            _bootLeft[guest.Name] -= booting;
+            outcome.Down += booting;
+            return;
+        }
+
         outcome.Down += Step;
         if (outcome.CalledAfter is null && _world.Members.Any(member => Calls(member, guest))) outcome.CalledAfter = outcome.Down;
     }
@@ -129,10 +141,7 @@ internal sealed class EverydayRun
     {
         var other = _world.Hosts[1 - host.Number];
         var witness = _world.Members[SiteControls.Witness];
-        if (host.Machine.Frozen || (host is { IsInstalled: true, Mind: null } && IsUp(host))) outcome.WithoutAgent += Step;
-        if (!_controls.HasLink(host) && _controls.HasLink(other)) outcome.Isolated += Step;
         if (Reaches(host, other) || Reaches(host, witness)) return;
-        if (Reaches(other, witness)) outcome.Silent += Step;
         if (host.Machine.Booted) outcome.WithoutMajority += Step;
     }
 
@@ -162,6 +171,8 @@ internal sealed class EverydayRun
     {
         foreach (var (guest, outcome) in EverydaySite.Guests.Zip(_outcome.Guests))
         {
+            // A run does not wait for a guest's boot.
+            if (!outcome.NeedsPerson) outcome.Down += _bootLeft[guest.Name];
             outcome.Restarts = _processes[guest.Name].Count(process => !process.CameByMigration) - 1;
             outcome.UncleanRestarts = _processes[guest.Name].Count(process => process.HasLostPower);
             outcome.LostWrites = LostWritesOf(guest);
@@ -173,7 +184,6 @@ internal sealed class EverydayRun
             outcome.Resets = host.Watchdog.Resets;
             outcome.Boot = (host.Machine.BootTime ?? _world.BootTime).TotalSeconds;
         }
-        _outcome.IsQDeviceDead = _world.Corosync.IsQDeviceDead;
         return _outcome;
     }
 

@@ -34,28 +34,59 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
     public static readonly ImmutableArray<EverydayGuest> Guests =
         [new(new("mail"), 0, FailsOver: true), new(new("blogs"), 1, FailsOver: true), new(new("voice"), 0, FailsOver: false)];
 
-    /// <summary>All sites.</summary>
+    /// <summary>How long a slow device, or a BMC whose port negotiates again, does not show that its host is off.</summary>
+    private static readonly TimeSpan DeviceLag = TimeSpan.FromSeconds(8);
+
+    /// <summary>All sites. The first three are the reference sites.</summary>
     public static readonly ImmutableArray<EverydaySite> All =
     [
-        new("bmc", "Proxmox VE on NFS, with BMCs, one switch and a QDevice", SiteStorage.Nfs, [DeviceKind.Bmc]),
-        new("watchdog", "the same with watchdogs", SiteStorage.Nfs, [DeviceKind.Bmc]) { HasWatchdogs = true },
-        new("two-links", "the same with watchdogs and a direct cable between the hosts", SiteStorage.Nfs, [DeviceKind.Bmc])
+        new("servers", "BMCs and watchdogs, a switch and a direct cable, NFS with `nfs-command`", SiteStorage.Nfs, [DeviceKind.Bmc])
         {
             HasWatchdogs = true,
             HasSecondLink = true,
         },
-        new("zfs", "Proxmox VE with ZFS replication, smart plugs and a QDevice", SiteStorage.Zfs, [DeviceKind.Plug]),
-        new("drbd", "libvirt on DRBD, with BMCs and a PDU as second level", SiteStorage.Drbd, [DeviceKind.Bmc, DeviceKind.Pdu]),
-        new("chassis", "Proxmox VE in an Intel Modular Server, with a QDevice", SiteStorage.Chassis, [DeviceKind.Chassis]),
-        new("distant", "as *watchdog*, with a witness that is 100 ms away and does not fence", SiteStorage.Nfs, [DeviceKind.Bmc])
+        new("small-pcs", "smart plugs with meters, a switch, ZFS replication", SiteStorage.Zfs, [DeviceKind.Plug]),
+        new("chassis", "an Intel Modular Server, with its switch and its shared storage", SiteStorage.Chassis, [DeviceKind.Chassis]),
+        new("drbd", "BMCs and a PDU as second level, a switch, libvirt on DRBD", SiteStorage.Drbd, [DeviceKind.Bmc, DeviceKind.Pdu]),
+        new("distant", "as *servers* without the cable; the witness is 100 ms away and does not fence", SiteStorage.Nfs, [DeviceKind.Bmc])
         {
             HasWatchdogs = true,
             WitnessRoundTrip = WitnessDistance.Limit,
         },
+        new("bmc", "only BMCs, a switch, NFS", SiteStorage.Nfs, [DeviceKind.Bmc]) { IsDeviceVariant = true },
+        new("pdu", "only a PDU, a switch, NFS", SiteStorage.Nfs, [DeviceKind.Pdu]) { IsDeviceVariant = true },
+        new("shared-port", "as *servers* without the cable; each BMC uses its host's network port", SiteStorage.Nfs, [DeviceKind.Bmc])
+        {
+            HasWatchdogs = true,
+            BmcSharesPort = true,
+            IsDeviceVariant = true,
+        },
+        new("slow-bmcs", "as *bmc*, with BMCs that show \"off\" 8 s late", SiteStorage.Nfs, [DeviceKind.Bmc])
+        {
+            ShowsOffAfter = DeviceLag,
+            IsDeviceVariant = true,
+        },
+        new("slow-plugs", "as *small-pcs*, with meters that show \"off\" 8 s late", SiteStorage.Zfs, [DeviceKind.Plug])
+        {
+            ShowsOffAfter = DeviceLag,
+            IsDeviceVariant = true,
+        },
     ];
 
-    /// <summary>Whether the hosts have drilled watchdogs.</summary>
+    /// <summary>Whether the hosts have drilled watchdogs. On NFS they then have <c>nfs-command</c> too, as the manual asks.</summary>
     public bool HasWatchdogs { get; init; }
+
+    /// <summary>Whether each BMC is unreachable while its host's main link is down, and for 8 s after it has cut the power.</summary>
+    public bool BmcSharesPort { get; init; }
+
+    /// <summary>How late the fence devices show that a host is off.</summary>
+    public TimeSpan ShowsOffAfter { get; init; }
+
+    /// <summary>
+    /// Whether it is listed only for its fence devices. To save time, it leaves the long power failure and the events while a member is
+    /// away to the other sites.
+    /// </summary>
+    public bool IsDeviceVariant { get; init; }
 
     /// <summary>The round trip of the witness's line; zero in a LAN.</summary>
     public TimeSpan WitnessRoundTrip { get; init; }
@@ -73,17 +104,29 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
     internal void Protect(WorldModel world)
     {
         world.UseDevices(Devices);
+        world.FenceLevels[0].ShowsOffAfter = ShowsOffAfter;
+        if (BmcSharesPort) world.FenceLevels[0].IsUnreachable = machine => IsPortDown(world, machine);
         world.Network.WitnessRoundTrip = WitnessRoundTrip;
         world.Operations = world.Storage.HasDrivers = world.HostsSign = true;
         foreach (var host in world.Hosts) host.Watchdog.StaysOpen = true;
         world.Corosync.IsUsed = world.Corosync.HasQDevice = IsProxmox;
         if (Storage == SiteStorage.Nfs) world.Storage.Lease = TimeSpan.FromSeconds(90);
+
+        // With nfs-command, a host knows the server's name for the client of each boot.
+        world.Storage.NamesBoots = Storage == SiteStorage.Nfs && HasWatchdogs;
         foreach (var guest in Guests.Where(guest => guest.FailsOver))
         {
             if (Storage == SiteStorage.Zfs) world.Storage.Zfs.Replicate(guest.Name, world.Hosts[guest.Home]);
             if (Storage == SiteStorage.Drbd) world.Storage.Replicas.Add(new(world, guest.Name.Value, isGuarded: true));
         }
         world.Boot(Site.Config(Configure), settle: 65);
+    }
+
+    private static bool IsPortDown(WorldModel world, SimMachine machine)
+    {
+        var hasLink = world.Network.ReachesChassis(world.Member(machine.Name));
+        var negotiatesAgain = machine.CutByFence && world.Time.Now - machine.DarkAt < DeviceLag;
+        return !hasLink || negotiatesAgain;
     }
 
     private void Configure(Site.Builder site)

@@ -14,9 +14,6 @@ public sealed class Outcome
     /// <summary>How long the site was watched.</summary>
     public double Seconds { get; set; }
 
-    /// <summary>Whether the QDevice is stopped in the end.</summary>
-    public bool IsQDeviceDead { get; set; }
-
     /// <summary>The guarantee that was broken; null = none.</summary>
     public string? Breach { get; set; }
 }
@@ -24,7 +21,7 @@ public sealed class Outcome
 /// <summary>What has become of one guest.</summary>
 public sealed record GuestOutcome(string Name)
 {
-    /// <summary>The time in which it did not run, could not write, or could not be reached.</summary>
+    /// <summary>The time in which it did not run, was booting, could not write, or could not be reached.</summary>
     public double Down { get; set; }
 
     /// <summary>How often it has booted again.</summary>
@@ -61,15 +58,6 @@ public sealed record HostOutcome(string Name)
     /// <summary>The time that it needs to boot.</summary>
     public double Boot { get; set; }
 
-    /// <summary>The time in which it was unreachable, while the other two members reached each other.</summary>
-    public double Silent { get; set; }
-
-    /// <summary>The time in which its main link was down, and that of the other host was not.</summary>
-    public double Isolated { get; set; }
-
     /// <summary>The time in which it was up, but reached no other member, or stood still.</summary>
     public double WithoutMajority { get; set; }
-
-    /// <summary>The time in which it was up, and its agent was down or stood still.</summary>
-    public double WithoutAgent { get; set; }
 }

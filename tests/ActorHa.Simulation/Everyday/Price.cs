@@ -2,16 +2,41 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Simulation.Everyday;
 
-/// <summary>A worse result that is listed. Its condition uses only the measurements, and never asks the product.</summary>
+/// <summary>The prices that an event can name.</summary>
+[Flags]
+public enum Prices
+{
+    /// <summary>No result may be worse.</summary>
+    None = 0,
+
+    /// <summary>A host is silent beyond its timer.</summary>
+    Fence = 1,
+
+    /// <summary>A host is up alone.</summary>
+    Majority = 2,
+
+    /// <summary>A host boots after a power failure, and does not hear the other.</summary>
+    BootWait = 4,
+
+    /// <summary>A host stands still, has no agent, or is cut off, for longer than its watchdog allows.</summary>
+    Reset = 8,
+
+    /// <summary>A host is fenced in one of the cases in which <c>restore</c> must not power it on.</summary>
+    StaysOff = 16,
+
+    /// <summary>The outlet of a host that was shut down cleanly is cut. The host boots late, but it must boot.</summary>
+    OffUntilTheOthersBoot = 32,
+}
+
+/// <summary>
+/// A worse result that is accepted. The event says whether it may be paid, and the price says only how much it covers. Its bounds use
+/// the run's own measurements, and never ask the product.
+/// </summary>
 /// <param name="Name">Its name in the table.</param>
 /// <param name="Reason">What happens and why, for the manual.</param>
-/// <param name="Covers">Whether it explains a worse result.</param>
+/// <param name="Covers">Whether the event names it, and a worse result is within its bounds.</param>
 public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bool> Covers)
 {
-    /// <summary>Seconds of silence that the manual says a new site survives.</summary>
-    private const double Patience = 10;
-
-    private const double IsolationLimit = 120;
     private const double StartupGrace = 60;
 
     /// <summary>All of them.</summary>
@@ -22,75 +47,94 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
             "A host that is silent for over 10 s is fenced if that brings a guest back. Its guests restart, a replica loses what its "
             + "`max-data-loss` allows, and those that cannot fail over wait for its boot. With a second link, the same holds for a host "
             + "whose guests have had no network for 2 min (`isolation-limit`) and cannot be moved.",
-            IsOfAFence),
+            (c, harm) => MayPay(c, Prices.Fence) && IsOfOneFence(c, harm)),
         new(
             "majority",
             "Nothing starts without a majority. A host that is up alone waits for a second member.",
-            (c, harm) => IsDelay(harm, c.Plain.Hosts[harm.Host].WithoutMajority) && c.Protected.Hosts[harm.Host].Resets == 0),
+            (c, harm) => MayPay(c, Prices.Majority) && IsDelay(harm, c.Plain.Hosts[harm.Host].WithoutMajority)),
         new(
             "stays off",
-            "A fenced host stays off where powering it on could do harm: if it had no power before its fence, because somebody may be "
-            + "working on it, and while the QDevice does not vote. Guests that cannot fail over wait for `actorha power on`.",
-            IsLeftOff),
+            "A fenced host is not powered on while the QDevice does not vote, and guests that cannot fail over wait for it. If ActorHa "
+            + "has cut the outlet of a host that was shut down cleanly, that host boots only after the other has booted again.",
+            (c, harm) => (MayPay(c, Prices.StaysOff) && IsOfAHostLeftOff(c, harm))
+                || (MayPay(c, Prices.OffUntilTheOthersBoot) && IsOfALateBoot(c, harm))),
         new(
             "reset",
-            "An armed watchdog resets a host that has had no majority for over 60 s, or 10 s with a second link. It also resets one that "
-            + "stands still, or has no agent, for over 10 s.",
-            IsOfAReset),
+            "An armed watchdog resets a host that stands still, or has no agent, for over 10 s. With one link, it also resets a host "
+            + "that has had no majority for over 60 s.",
+            (c, harm) => MayPay(c, Prices.Reset) && IsOfOneReset(c, harm)),
         new(
             "boot wait",
             "After a power failure, the first host listens 60 s (`startup-grace`) for the other, which may have "
             + "[gone on alone](safety.md#the-last-host). Without that wait, guests could run twice.",
-            IsOfTheBootWait),
+            (c, harm) => MayPay(c, Prices.BootWait) && IsOfTheBootWait(c, harm)),
+
+        // A known fault, and no accepted price. No event names it, so deleting this entry is enough when the fault is fixed.
+        new(
+            "wrong reset",
+            "A known fault. A watchdog resets a healthy host if etcd is slow or down on both hosts, or if the host returns from a drop "
+            + "of over 10 s during which its BMC was unreachable too.",
+            (c, harm) => IsOfOneReset(c, harm) && c.Event.Group switch
+            {
+                EverydayEvent.EtcdTrouble => true,
+                EverydayEvent.MediumDrop or EverydayEvent.LongDrop => c.Site.BmcSharesPort,
+                _ => false,
+            }),
     ];
 
     /// <summary>The first that explains a worse result; null = none.</summary>
     public static Price? For(Comparison comparison, Harm harm) => All.FirstOrDefault(price => price.Covers(comparison, harm));
 
+    private static bool MayPay(Comparison c, Prices price) => c.Event.MayPay.HasFlag(price);
+
     private static bool IsDelay(Harm harm, double explained) =>
         harm.Kind == HarmKind.DownLonger && harm.Seconds <= explained + Comparison.Minute;
+
+    /// <summary>The time of the guest's own boot, if only the site with ActorHa has to pay it.</summary>
+    private static double ExtraBoot(Comparison c, Harm harm)
+    {
+        if (harm.Guest is null) return 0;
+        var guest = EverydaySite.Guests.IndexOf(harm.Guest);
+        return c.Protected.Guests[guest].Restarts > c.Plain.Guests[guest].Restarts ? SiteControls.GuestBoot : 0;
+    }
 
     private static bool HasFailedOver(Comparison c, int host) =>
         EverydaySite.Guests.Zip(c.Protected.Guests).Any(guest => guest.First.Home == host && guest.Second.HasMoved);
 
-    private static bool WasRightlyFenced(Comparison c, int host) =>
-        c.Plain.Hosts[host] is { Silent: > Patience } or { Isolated: > IsolationLimit } && HasFailedOver(c, host);
-
-    private static bool IsOfAReset(Comparison c, Harm harm)
+    private static bool IsOfOneFence(Comparison c, Harm harm)
     {
+        if (!HasFailedOver(c, harm.Host)) return false;
+        if (harm.Kind == HarmKind.LostWrites) return harm.Seconds <= EverydaySite.MaxDataLoss.TotalSeconds;
+
         var host = c.Protected.Hosts[harm.Host];
-        var alone = c.Plain.Hosts[harm.Host].WithoutMajority;
-        var isBeyondItsTime = alone > (c.Site.HasSecondLink ? Patience : Comparison.Minute) || host.WithoutAgent >= Patience - 1;
-        if (host.Resets != 1 || !isBeyondItsTime || !c.Event.BeginsWithAllMembers) return false;
-        return harm.Kind == HarmKind.Restart || IsDelay(harm, host.Boot);
+        if (host is not { Cuts: 1, Resets: 0 }) return false;
+        var hostBoot = harm.Guest is { FailsOver: false } ? host.Boot : 0;
+        return harm.Kind == HarmKind.Restart || IsDelay(harm, hostBoot + ExtraBoot(c, harm));
     }
 
-    private static bool IsLeftOff(Comparison c, Harm harm)
+    private static bool IsOfOneReset(Comparison c, Harm harm)
     {
         var host = c.Protected.Hosts[harm.Host];
-        var couldDoHarm = host.Cuts == 0 || c.Protected.IsQDeviceDead;
-        if (!host.IsOff || !couldDoHarm || !WasRightlyFenced(c, harm.Host)) return false;
+        if (host.Resets != 1) return false;
+        return harm.Kind == HarmKind.Restart || IsDelay(harm, host.Boot + ExtraBoot(c, harm));
+    }
+
+    private static bool IsOfAHostLeftOff(Comparison c, Harm harm)
+    {
+        if (!c.Protected.Hosts[harm.Host].IsOff) return false;
         return harm is { Kind: HarmKind.HostOff } or { Kind: HarmKind.NeedsPerson, Guest.FailsOver: false };
+    }
+
+    private static bool IsOfALateBoot(Comparison c, Harm harm)
+    {
+        var staysWithFirstHost = harm.Host == c.Event.FirstToShutDown && harm.Guest is { FailsOver: false };
+        return staysWithFirstHost && IsDelay(harm, StartupGrace + c.Protected.Hosts[harm.Host].Boot);
     }
 
     private static bool IsOfTheBootWait(Comparison c, Harm harm)
     {
         const double Start = 10;
-        var haveAllLostPower = c.Plain.Guests.All(guest => guest.UncleanRestarts > 0);
         var explained = c.Plain.Hosts[harm.Host].WithoutMajority + StartupGrace + Start;
-        return haveAllLostPower && harm.Kind == HarmKind.DownLonger && harm.Seconds <= explained;
-    }
-
-    private static bool IsOfAFence(Comparison c, Harm harm)
-    {
-        if (!WasRightlyFenced(c, harm.Host)) return false;
-        var host = c.Protected.Hosts[harm.Host];
-        return harm switch
-        {
-            { Kind: HarmKind.Restart } => host.Cuts == 1,
-            { Kind: HarmKind.LostWrites } => harm.Seconds <= EverydaySite.MaxDataLoss.TotalSeconds,
-            { Guest.FailsOver: false } => host.Cuts == 1 && IsDelay(harm, host.Boot),
-            _ => false,
-        };
+        return harm.Kind == HarmKind.DownLonger && harm.Seconds <= explained;
     }
 }

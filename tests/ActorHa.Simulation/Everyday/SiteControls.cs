@@ -15,6 +15,9 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
     /// <summary>The same for the witness.</summary>
     public const int WitnessBoot = 30;
 
+    /// <summary>Seconds from a guest's start until it serves its users.</summary>
+    public const int GuestBoot = 60;
+
     private readonly HashSet<SimMember> _withoutLink = [];
     private bool _isStorageDown;
 
@@ -79,19 +82,22 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
         After(seconds, () => Machine(member).Supply.SetCord(isIn: true));
     }
 
-    /// <summary>A clean shutdown, in the order of the agent's <c>GracefulStop</c>.</summary>
-    public void ShutDown(int number, Action whenOff)
+    /// <summary>
+    /// A clean shutdown, in the order of the agent's <c>GracefulStop</c>. The host is off at most <paramref name="offWithin"/> seconds
+    /// after it has handed its guests over.
+    /// </summary>
+    public void ShutDown(int number, Action whenOff, double offWithin = 1)
     {
         var member = world.Members[number];
         member.Tell(new StopBegun());
         member.Command(new LeaveHost("system"));
         Wait(secondsLeft: 90);
 
-        void Wait(int secondsLeft) => After(1, () =>
+        void Wait(double secondsLeft) => After(offWithin, () =>
         {
             if (secondsLeft > 0 && IsHandingOver(member))
             {
-                Wait(secondsLeft - 1);
+                Wait(secondsLeft - offWithin);
                 return;
             }
             member.Machine.EndAll(spared: []);
