@@ -25,6 +25,8 @@ public static class ClusterDecider
         (FenceRules.WithdrawOwn, Modes.Protected),
         (FenceRules.WithdrawSeen, Modes.Protected),
         (FailedDrills.End, Modes.Protected),
+        (FalseOffRules.Disarm, Modes.All),
+        (PowerCutRules.Follow, Modes.Protected),
         (FenceRules.End, Modes.Protected),
         (FenceLevels.SkipDisarmed, Modes.Protected),
         (FenceRules.Prove, Modes.Protected),

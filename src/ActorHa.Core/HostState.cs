@@ -21,13 +21,13 @@ public sealed record HostState
     /// <summary>Newest incarnation that is proven to have ended, other than by a later join.</summary>
     public Incarnation Over { get; init; }
 
-    /// <summary>Its network addresses, as it reported them. They verify the mapping from host to slot.</summary>
+    /// <summary>Its network addresses, as it reported them. They identify its machine, and its slot in a chassis.</summary>
     public ImmutableArray<string> Macs { get; init; } = [];
 
     /// <summary>Why it could come back from sleep with old VMs; empty when it cannot.</summary>
     public string CanSleep { get; init; } = "";
 
-    /// <summary>Its hardware, as it reported it; null if no fence device depends on that.</summary>
+    /// <summary>Its hardware, as it reported it; null if no fence device or drill depends on that.</summary>
     [Since("0.3.0")]
     public HostHardware? Hardware { get; init; }
 
@@ -107,6 +107,13 @@ public sealed record HostState
 
     /// <summary>Set if its fence device ended its newest boot, and it has not been powered on since.</summary>
     public SwitchedOff? SwitchedOff { get; init; }
+
+    /// <summary>The power-off that <see cref="PowerOnPolicy.Restore"/> is to undo; null = none.</summary>
+    [Since("0.7.0")]
+    public PowerCut? Cut { get; init; }
+
+    /// <summary>That power-off, if it belongs to the open request.</summary>
+    internal PowerCut? OpenCut => Cut?.Request == Request?.Number ? Cut : null;
 
     /// <summary>The entry of the newest proof by its fence device, which also shows that the device can power it off; 0 = never.</summary>
     public long LastFenced { get; init; }
@@ -250,7 +257,11 @@ public sealed record FenceRequest(
 public sealed record AnnouncedStop(TimeSpan Within, long Index);
 
 /// <summary>An order to power a host on.</summary>
-public sealed record PowerOnOrder(MemberName Executor, AgentRun Run, string Operator, long Index);
+public sealed record PowerOnOrder(MemberName Executor, AgentRun Run, string Operator, long Index)
+{
+    /// <summary>Stands in the place of the operator's name if ActorHa has given the order by itself.</summary>
+    public const string ByPolicy = "policy";
+}
 
 /// <summary>A host that ActorHa has powered off.</summary>
 /// <param name="Level">The fencing level that proved it off, which is also used to power it on.</param>

@@ -153,7 +153,7 @@ public sealed record Orders(
 
     private static FenceOrder On(long index, HostState h)
     {
-        var level = h.Drill?.Scope?.Level ?? h.SwitchedOff?.Level ?? 0;
+        var level = h.Drill?.Scope?.Level ?? h.SwitchedOff?.Level ?? h.Cut?.Level ?? 0;
         return new(index, Epoch.None, h.Joined, level, SwitchOn: true, StandDown: false, Listen: false);
     }
 

@@ -140,6 +140,9 @@ public sealed record View
     public ImmutableSortedDictionary<MemberName, Protection> Protections { get; init; } =
         ImmutableSortedDictionary<MemberName, Protection>.Empty;
 
+    /// <summary>For each host, the newest finding that one of its fence levels has reported "off" while it was running.</summary>
+    public ImmutableSortedDictionary<MemberName, FalseOff> FalseOffs { get; init; } = ImmutableSortedDictionary<MemberName, FalseOff>.Empty;
+
     /// <summary>Rule 2: the indices of entries that this agent process has appended and knows to be committed.</summary>
     public ImmutableSortedSet<long> OwnEntries { get; init; } = [];
 

@@ -96,8 +96,8 @@ public enum SwitchResult
 public sealed record ProtectionCheck(bool Ready, string Detail, TimeSpan RoundTrip, bool Wrong = false)
 {
     /// <summary>
-    /// The plug's power state, if the caller is to compare it with whether the host sends heartbeats. Null
-    /// if the device identified the host by its network addresses, or if the check failed earlier.
+    /// The plug's power state, if the caller is to compare it with whether the host sends heartbeats. Null if the check failed
+    /// earlier, or if the device identified the host by its network addresses and does not report "off".
     /// </summary>
     public Power? Shown { get; init; }
 

@@ -11,8 +11,9 @@ namespace ActorHa.Agent.Actors;
 /// <item>Receives: <see cref="FenceTarget"/> and <see cref="FenceOrdered"/> from the decision loop, <see cref="TargetSeen"/> and
 /// <see cref="PowerReadingRequested"/> from the host's node watcher, the fence device's answers, and timers.</item>
 /// <item>Feeds: <see cref="HostFencer"/>.</item>
-/// <item>Sends: power commands and readings to <see cref="FencePlugs"/>, <see cref="FenceProgressReported"/> and
-/// <see cref="ProtectionReported"/> to the decision loop, and <see cref="PowerAnswered"/> to the node watcher.</item>
+/// <item>Sends: power commands and readings to <see cref="FencePlugs"/>, <see cref="FenceProgressReported"/>,
+/// <see cref="ProtectionReported"/> and <see cref="FalseOffReported"/> to the decision loop, and <see cref="PowerAnswered"/> to the node
+/// watcher.</item>
 /// </list>
 /// </summary>
 /// <param name="host">The host that this actor can fence.</param>
@@ -90,6 +91,7 @@ public sealed class FencerActor(
             switch (effect)
             {
                 case ReportFence progress: Report(progress); break;
+                case ReportFalseOff found: quorum.Tell(new FalseOffReported(host, found.Finding)); break;
                 case WakeFencer wake: After(wake.After, new FenceExecutorInput(new FenceTick())); break;
                 case ScheduleStallCheck stall: After(stall.After, new FenceExecutorInput(new StallCheck())); break;
                 case ReadPower read: BeginReading(read.Level, result => result); break;

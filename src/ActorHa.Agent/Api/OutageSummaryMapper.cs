@@ -85,6 +85,7 @@ internal sealed class OutageSummaryMapper(
         foreach (var vms in down.GroupBy(vm => vm.Reason.Length > 0 ? vm.Reason : vm.StateName, vm => vm.Name).Take(3))
             sentences.Add($"{UnprotectedGuests.List([.. vms])}: {vms.Key}.");
         if (unmanaged.Count > 0) sentences.Add($"Not managed, and down with the host: {UnprotectedGuests.List(unmanaged)}.");
+        sentences.AddRange(OtherHostsThatAreOff(host));
         var (next, command) = NextStep(new(host.Name));
         List<string> missing = [.. down.Select(vm => vm.Name), .. unmanaged];
         var took = failover?.Took + outage.FenceDelay(failover) is { } time ? $" after {time.TotalSeconds:0.0} s" : "";
@@ -108,7 +109,15 @@ internal sealed class OutageSummaryMapper(
     private (string Sentence, string? Command) NextStep(MemberName host)
     {
         if (LostMembers.Of(s).Contains(host)) return AfterRecovery();
-        if (DownGuests.IsBooting(s, v, host)) return ($"{host} rejoins when it has booted.", null);
-        return ($"When {host} is ready to run again, switch it on:", $"actorha power on {host}");
+
+        var outlook = PowerOnOutlook.Of(s, v, host);
+        return (outlook.Sentence, outlook.Command);
     }
+
+    /// <summary>Only one host is in the headline, but any other that is off may need a person too.</summary>
+    private IEnumerable<string> OtherHostsThatAreOff(MemberDto host) =>
+        from other in status.Members
+        where other is { Off: true, Excluded: false } && other.Name != host.Name
+        let outlook = PowerOnOutlook.Of(s, v, new(other.Name))
+        select outlook.Command is null ? outlook.Sentence : $"{outlook.Sentence} {outlook.Command}.";
 }

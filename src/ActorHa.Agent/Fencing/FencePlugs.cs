@@ -155,7 +155,7 @@ public sealed class FencePlugs(FenceDeviceFactory make) : IAsyncDisposable
         {
             _checkLock.Release();
         }
-        return Summarize(checks, armed, fingerprint, now) with { ForeignGuids = ForeignGuidsOf(checks) };
+        return Summarize(checks, armed, fingerprint, now) with { ForeignGuids = ForeignGuidsOf(checks), Readings = ReadingsOf(checks) };
     }
 
     /// <inheritdoc/>
@@ -175,6 +175,10 @@ public sealed class FencePlugs(FenceDeviceFactory make) : IAsyncDisposable
         .Select((plugs, level) => KeyValuePair.Create(level, string.Join(" + ", plugs.Select(c => c.ForeignGuid).OfType<string>())))
         .Where(level => level.Value.Length > 0)
         .ToImmutableSortedDictionary();
+
+    private static ImmutableSortedDictionary<int, Power> ReadingsOf(List<ProtectionCheck[]> checks) => checks.Index()
+        .Where(level => level.Item.All(c => c.Ready || c.Shown is not null))
+        .ToImmutableSortedDictionary(level => level.Index, level => level.Item.All(c => c.Shown == Power.Off) ? Power.Off : Power.On);
 
     private static Protection Summarize(List<ProtectionCheck[]> checks, bool armed, string fingerprint, Instant now)
     {
@@ -254,9 +258,9 @@ public sealed class FencePlugs(FenceDeviceFactory make) : IAsyncDisposable
             Ready = false,
             Detail = $"{check.Detail}; not armed until the host sends heartbeats while the plug reports power on",
         },
-        { Ready: false, Shown: Power.Off } when !alive && armed =>
+        { Ready: false, Shown: Power.Off or Power.NoLoad } when !alive && armed =>
             check with { Ready = true, Detail = $"{check.Detail}, but it was verified while the host was running" },
-        { Ready: false, Shown: Power.Off } when alive => check with
+        { Ready: false, Shown: Power.Off or Power.NoLoad } when alive => check with
         {
             Detail = $"{check.Detail}, but the host sends heartbeats: the plug belongs to another machine, or the device is wrong",
         },

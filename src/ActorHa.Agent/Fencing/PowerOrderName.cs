@@ -8,14 +8,11 @@ namespace ActorHa.Agent.Fencing;
 /// </summary>
 public static class PowerOrderName
 {
-    /// <summary>The operator that the journal records for a power-on by the policy.</summary>
-    private const string Policy = "policy";
-
     /// <summary>The name of an order about a host in this state.</summary>
     public static string Of(FenceOrder order, HostState host)
     {
         if (!order.SwitchOn) return $"fence {order.Request}";
-        var isByPolicy = host.PowerOn is { Operator: Policy } recorded && recorded.Index == order.Switch;
+        var isByPolicy = host.PowerOn is { Operator: PowerOnOrder.ByPolicy } recorded && recorded.Index == order.Switch;
         return isByPolicy ? $"power-on by the policy after {order.Incarnation}" : $"power-on {order.Switch}";
     }
 }

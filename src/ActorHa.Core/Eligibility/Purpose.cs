@@ -83,6 +83,10 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
             OutdatedCopy, DiskInUse, RequestedDisks,
         ]);
 
+    /// <summary>The same for a host that is starting up. It adopts the process when it is admitted, and the others have searched.</summary>
+    public static readonly Purpose AdoptAfterSearch =
+        Adopt with { Obstacles = Adopt.Obstacles.RemoveRange([NotAdmitted, Search, SearchDue]) };
+
     /// <summary>An operator moves a VM, wherever to.</summary>
     public static readonly Purpose Move = new(
         Subject.Name, [NotConfigured, ObstacleKind.Maintenance, NotOwned, NoFailover, LocalDisk, StartedByHand, Migration]);

@@ -21,8 +21,8 @@ public static class Arming
         if (last.ForeignGuid is not null)
             return $"its fence level {level + 1} counts only after a drill, because its BMC's GUID is not the host's UUID: "
                 + $"make sure that the address is no other machine's, and run actorha fence drill {host}";
-        return $"its fence level {level + 1} is disarmed, because a drill has shown that its plug may be another machine's: "
-            + $"correct the plug, and run actorha fence drill {host}";
+        return $"its fence level {level + 1} is disarmed, because it has failed a drill or has reported power off while the host ran: "
+            + $"check its plug and the host's power cords, and run actorha fence drill {host}";
     }
 
     /// <summary>What the newest drill of a level's present plugs has shown; null if there was none.</summary>
@@ -49,17 +49,38 @@ public static class Arming
                 : HardwareRules.WhyUnfit(s, host) is { } unfit ? unfit
                 // The failure detector reads the first level, so no other level can stand in for it.
                 : WhyDisarmed(s, host, HostFencer.FirstLevel) is { } disarmed ? disarmed
-                : h.Armed.Length > 0 && h.Armed == print ? HardwareRules.WhyUndrilled(s, host, print) ?? ""
+                : h.Armed.Length > 0 && h.Armed == print ? WhyUndrilled(s, host) ?? ""
                 : "its slot or plug has not been verified yet",
         };
+    }
+
+    /// <summary>Whether the host's smart plugs have cut this machine's power in a drill.</summary>
+    /// <remarks>The drill has stored the fingerprint of its time: <c>MAC,MAC at PLUGS for UUID/SERIAL</c>.</remarks>
+    internal static bool AreSmartPlugsDrilled(ClusterState s, MemberName host)
+    {
+        var h = s.Host(host);
+        var presentPlugs = $" at {Plugs(s, s.Config.Hosts[host])} for ";
+        if (h.SmartPlugsDrilled?.Split(presentPlugs, 2) is not [var macs, var hardware]) return false;
+
+        return Machine.Of(h).IsSameAs(new([.. macs.Split(',')], hardware.Split('/')[0]));
+    }
+
+    /// <summary>No check shows that a plug powers this host, and that no UPS is in between. The drill's own request goes ahead.</summary>
+    private static string? WhyUndrilled(ClusterState s, MemberName host)
+    {
+        if (HardwareRules.SmartPlugLevel(s.Config, host) is null || AreSmartPlugsDrilled(s, host)) return null;
+        if (s.Host(host).IsBeingCutInDrill) return null;
+        return $"its smart plug counts only after a drill (actorha fence drill {host})";
     }
 
     private static string Print(ClusterState s, HostConfig config, HostState host)
     {
         var macs = string.Join(",", host.Macs.Order(StringComparer.Ordinal));
-        var plugs = string.Join(" | ", config.Fencing.Select(level => Plugs(s, level)));
+        var plugs = Plugs(s, config);
         return plugs.Length == 0 || macs.Length == 0 ? "" : $"{macs} at {plugs}";
     }
+
+    private static string Plugs(ClusterState s, HostConfig config) => string.Join(" | ", config.Fencing.Select(level => Plugs(s, level)));
 
     /// <summary>One level's part of the fingerprint.</summary>
     internal static string Plugs(ClusterState s, FenceLevel level) => string.Join(" + ", level.Plugs.Select(plug => Plug(s, plug)));

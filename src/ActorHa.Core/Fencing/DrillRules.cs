@@ -145,7 +145,7 @@ internal static class DrillRules
         var level = LevelOf(s, host, d);
         if (h.LastFenced != d.Off || h.SwitchedOff?.Level != level || !HasSamePlugs(s, host, d)) return null;
         List<Event> events = [];
-        var armsSmartPlugs = level == HardwareRules.SmartPlugLevel(s.Config, host) && h.SmartPlugsDrilled != h.Armed;
+        var armsSmartPlugs = level == HardwareRules.SmartPlugLevel(s.Config, host) && !Arming.AreSmartPlugsDrilled(s, host);
         if (armsSmartPlugs) events.Add(new SmartPlugsDrilled(host, h.Armed));
         if (d.Scope is not null && !FenceLevels.IsDrilled(s, host, level)) events.Add(FenceLevels.Result(s, host, level, hasCut: true));
         return events.Count == 0 ? null : Decision.Record("plugs-drilled", $"fence level {level + 1} of {host} has cut its power", events);

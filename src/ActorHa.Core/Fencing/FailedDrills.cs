@@ -2,7 +2,7 @@ namespace ActorHa.Core;
 
 /// <summary>
 /// Ends a drill whose fence level does not prove the host off. No other level is tried, and no other proof counts. If the level may have
-/// cut another machine, it is disarmed, and its outlet gets its power back.
+/// cut another machine, or reports "off" while the host runs, it is disarmed, and its outlet gets its power back.
 /// </summary>
 internal static class FailedDrills
 {
@@ -18,7 +18,7 @@ internal static class FailedDrills
             var silent = CutInstead(s, v, host, drill);
             if (WhyFailed(s, v, host, drill, silent) is not { } fault) continue;
             var endOfOrder = h.IsBeingCutInDrill ? EndOfOrder(s, v, host, h.Request!) : [];
-            var decision = MayBeWrongPlug(s, host, drill, silent)
+            var decision = MayBeWrongPlug(s, host, drill, silent) || HasReportedFalseOff(s, v, host, drill)
                 ? WrongCut(s, host, drill, fault, silent)
                 : DrillRules.End(host, DrillGrade.Failed, fault, null);
             return decision with { Events = [.. endOfOrder, .. decision.Events] };
@@ -35,7 +35,9 @@ internal static class FailedDrills
             if (h.Drill is not { WrongCut: > 0 } drill) continue;
             if (Restored(v, host, h, drill) is { } ended) return ended;
             no.Say(host.Value, $"the drill of {host} has failed: its outlet is being switched on again");
-            var isOrdered = h.PowerOn is { } order && v.SinceLearned(order.Index) < PowerOnTakes;
+            var isOrdered = h.PowerOn is { } order
+                && !PowerRules.IsOvertaken(v, host, order)
+                && v.SinceLearned(order.Index) < PowerOnTakes;
             var isBeingCut = h.Request?.Executor is not null || PendingPowerOff.MayCome(s, v, host);
             if (isOrdered || isBeingCut || !v.MayFence(s) || s.Maintenance is not null) continue;
             // A witness cannot record the end of a drill if the hosts sign, so they go first.
@@ -68,6 +70,7 @@ internal static class FailedDrills
         if (drill.Off > 0)
             return h.LastFenced < drill.Off ? $"its watchdog or an operator gave the proof, and fence level {level + 1} did not" : null;
         if (silent.Count > 0) return $"{string.Join(" and ", silent)} went silent and {host} did not, so their plugs are swapped";
+        if (HasReportedFalseOff(s, v, host, drill)) return FalseOffRules.Describe(host, level);
         if (!h.IsBeingCutInDrill) return $"its request ended without proof by fence level {level + 1}";
         // Only the watchdog's proof is missing.
         if (h.Request!.Half is not null) return null;
@@ -108,6 +111,11 @@ internal static class FailedDrills
         drill.Scope is { IsIdentified: false } scope
         && DrillRules.HasSamePlugs(s, host, drill)
         && (silent.Count > 0 || !FenceLevels.IsDrilled(s, host, scope.Level));
+
+    private static bool HasReportedFalseOff(ClusterState s, View v, MemberName host, Drill drill) =>
+        FalseOffRules.Current(s, v, host) is { } finding
+        && finding.Level == drill.Scope?.Level
+        && finding.At > v.Learned.Of(drill.Index, v.Now);
 
     /// <summary>A host that has lost its power through this plug has a wrong plug too, which is probably the drilled host's.</summary>
     private static Decision WrongCut(ClusterState s, MemberName host, Drill drill, string fault, List<MemberName> silent)

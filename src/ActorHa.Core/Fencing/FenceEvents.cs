@@ -102,6 +102,7 @@ public sealed record FenceWithdrawn(Epoch Request, MemberName Host, MemberName B
             OpenSwitches = By == Host && r.EverSwitched ? [] : h.OpenSwitches,
             Refuted = By == Host || ByAnswer == true ? h.Refuted.SetItem(r.Asker, index) : h.Refuted,
             Spoke = By == Host && ByAnswer == false ? index : h.Spoke,
+            Cut = h.OpenCut is null ? h.Cut : null,
         });
 }
 
@@ -174,6 +175,7 @@ public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Inca
             SwitchedOff = Proof.ByDevice
                 ? new SwitchedOff(r.Level, r.Operator is not null || StaysOff, 0, index) { WasRunning = Proof.WasRunning && !h.Leaving }
                 : h.SwitchedOff,
+            Cut = h.Cut?.AfterProof(r, Proof, index),
             LastFenced = Proof.ByDevice ? index : h.LastFenced,
             Drill = h.Drill is { } d && d.Request == Request ? d with { Off = index, Visible = Proof.Visible } : h.Drill,
         });
@@ -191,7 +193,7 @@ public sealed record Proof(string Method, ImmutableArray<string> Says, TimeSpan?
     /// <summary>An operator's confirmation.</summary>
     public const string Person = "person";
 
-    /// <summary>The device showed the host running before the cut. It is noted only under <see cref="PowerOnPolicy.Restore"/>.</summary>
+    /// <summary>The device was on before the cut. It stands in for a <see cref="PowerCut"/> while a member is older than 0.7.0.</summary>
     [Since("0.6.0")]
     public bool WasRunning { get; init; }
 
@@ -216,9 +218,14 @@ public sealed record PowerOnOrdered(MemberName Host, MemberName Executor, AgentR
 public sealed record HostKeptOff(MemberName Host) : Event
 {
     /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).SwitchedOff is { } off
-        ? s.With(Host, h => h with { SwitchedOff = off with { ByOperator = true, WasRunning = false }, PowerOn = null })
-        : s;
+    public override ClusterState Apply(ClusterState s, long index)
+    {
+        if (s.Host(Host) is { SwitchedOff: null, Cut: null }) return s;
+
+        var off = s.Host(Host).SwitchedOff;
+        var kept = off is null ? null : off with { ByOperator = true, WasRunning = false };
+        return s.With(Host, h => h with { SwitchedOff = kept, Cut = null, PowerOn = null });
+    }
 }
 
 /// <summary>The power-on was executed, or has failed.</summary>
@@ -230,6 +237,7 @@ public sealed record PowerOnEnded(MemberName Host, bool Done, string Detail) : E
         PowerOn = null,
         // If the device reports power on, the host only has to boot. Otherwise the policy may retry later.
         SwitchedOff = Done ? null : h.SwitchedOff is { } off ? off with { Tries = off.Tries + 1, TriedIndex = index } : null,
+        Cut = h.Cut?.AfterPowerOn(h, Done, index),
         Drill = h.Drill is { } d && !Done ? d with { Fault = $"it could not be switched on: {Detail}" } : h.Drill,
     });
 }

@@ -5,7 +5,7 @@ namespace ActorHa.Core;
 /// <summary>What the newest drill has shown of one fence level.</summary>
 /// <param name="Plugs">The level's plugs. Other plugs are another level.</param>
 /// <param name="Macs">The host's network addresses then. A drill says nothing good about another machine.</param>
-/// <param name="HasCut">True if the level has cut this host's power; false if its plugs may be another machine's.</param>
+/// <param name="HasCut">True if the level has cut this host's power; false if it is disarmed.</param>
 public sealed record DrilledLevel(string Plugs, ImmutableArray<string> Macs, bool HasCut)
 {
     /// <summary>The GUID of its BMC, if that is not the host's UUID. The drill counts for this GUID alone.</summary>
@@ -34,8 +34,10 @@ public static class FenceLevels
     public static bool IsDrilled(ClusterState s, MemberName host, int level)
     {
         var h = s.Host(host);
-        if (Arming.LastDrill(s, host, level) is { } drilled) return drilled.HasCut && drilled.Macs.Intersect(h.Macs).Any();
-        if (level == HardwareRules.SmartPlugLevel(s.Config, host)) return h.SmartPlugsDrilled == Arming.Fingerprint(s, host);
+        var drilled = Arming.LastDrill(s, host, level);
+        if (drilled is { HasCut: false }) return false;
+        if (level == HardwareRules.SmartPlugLevel(s.Config, host)) return Arming.AreSmartPlugsDrilled(s, host);
+        if (drilled is not null) return Machine.Of(h).IsSameAs(new(drilled.Macs));
         // A drill before 0.6.0 does not say what gave its proof, so it counts only where nothing else could.
         var isOnlyProof = s.Config.Hosts[host] is { Fencing.Length: 1, Watchdog: null };
         return isOnlyProof && h.Drilled is { Grade: not DrillGrade.Failed } passed && passed.Index > h.ArmingChanged;
@@ -69,7 +71,7 @@ public static class FenceLevels
             return Decision.Record(
                 "level-failed",
                 $"a disarmed fence level of {host} is skipped",
-                new FenceLevelFailed(request.Number, host, request.Level, "skipped: a drill has disarmed it"));
+                new FenceLevelFailed(request.Number, host, request.Level, "skipped: it is disarmed"));
         }
 
         return null;

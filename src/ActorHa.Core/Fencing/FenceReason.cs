@@ -64,6 +64,6 @@ public sealed record FenceReasonChanged(Epoch Request, MemberName Host, string? 
     {
         if (s.Host(Host).Request is not { } open || open.Number != Request) return s;
         var changed = open with { RecordedReason = null, Operator = Operator, Executor = null, ExecutorRun = null, ProgressIndex = index };
-        return s.With(Host, h => h with { Request = changed });
+        return s.With(Host, h => h with { Request = changed, Cut = Operator is null ? h.Cut : null });
     }
 }

@@ -119,7 +119,7 @@ internal static class FenceRules
             if (h.Request is not { } r) continue;
             var isOurs = r.Executor == v.Self && r.ExecutorRun == v.Run;
             if (!isOurs) continue;
-            if (v.Fencers.GetValueOrDefault(host) is not { Outcome: FencerOutcome.Proven, Proof: { } proof } report) continue;
+            if (v.Fencers.GetValueOrDefault(host) is not { Outcome: FencerOutcome.Proven, Proof: { } read } report) continue;
             if (report.Switch != r.SwitchIndex)
             {
                 no.Say(
@@ -127,6 +127,7 @@ internal static class FenceRules
                     $"stale proof about {host} from entry {report.Switch}: the power-off entry of request {r.Number} is {r.SwitchIndex}");
                 continue;
             }
+            var proof = PowerCutRules.WithFinding(s, host, read, report);
             if (WatchdogRules.NeedsTwo(s, host))
             {
                 if (WatchdogRules.Half(host, r, report, proof) is { } half) return half;
@@ -267,8 +268,7 @@ internal static class FenceRules
             return Decision.Record(
                 "request",
                 $"{host} is silent and reports power off: fence requested ({number}), {v.Self} powers it off",
-                requested,
-                new FenceSwitching(number, host, v.Self, v.Run)).On(peer.Evidence);
+                [requested, .. PowerCutRules.Authorise(s, v, host, number)]).On(peer.Evidence);
 
         var because = $"{host} is {LostHosts.Say(peer.Verdict)} and we are quorate: fence requested ({number})";
         return Decision.Record("request", because, requested).On(peer.Evidence);

@@ -6,7 +6,7 @@ namespace ActorHa.Core;
 /// <param name="HasBattery">It would keep running without mains power.</param>
 public sealed record HostHardware(string Uuid, string Serial, bool HasBattery);
 
-/// <summary>A host has described its machine, because one of its fence devices depends on that.</summary>
+/// <summary>A host has described its machine, because a fence device or a drill depends on that.</summary>
 [Since("0.3.0")]
 public sealed record HardwareReported(MemberName Host, HostHardware Hardware) : Event
 {
@@ -63,11 +63,18 @@ public static class HardwareRules
     /// <summary>A host describes its machine whenever that differs from the journal, and so before it is admitted.</summary>
     internal static Decision? Report(ClusterState s, View v, Refusals no)
     {
-        if (!v.IsHost || s.Host(v.Self).Hardware == v.Hardware || !IsNeeded(s.Config) || s.Host(v.Self).Boot != v.Boot) return null;
+        var me = s.Host(v.Self);
+        if (!v.IsHost || me.Hardware == v.Hardware || me.Boot != v.Boot) return null;
+        if (!IsNeeded(s.Config) && !IdentifiesDrills(s, v)) return null;
+
         var (uuid, serial, hasBattery) = v.Hardware;
         var battery = hasBattery ? ", and a battery" : "";
+        var voided = DrillsOfFormerMachine(s, v).Where(e => s.AllRead(e)).ToList();
+        var consequence = voided.Count > 0 ? ": it is another machine, which needs its own drills" : "";
         return Decision.Record(
-            "hardware", $"{v.Self} has the UUID \"{uuid}\" and the serial \"{serial}\"{battery}", new HardwareReported(v.Self, v.Hardware));
+            "hardware",
+            $"{v.Self} has the UUID \"{uuid}\" and the serial \"{serial}\"{battery}{consequence}",
+            [new HardwareReported(v.Self, v.Hardware), .. voided]);
     }
 
     /// <summary>
@@ -86,13 +93,22 @@ public static class HardwareRules
             : null;
     }
 
-    /// <summary>No check shows that a plug powers this host, and that no UPS is in between. The drill's own request goes ahead.</summary>
-    internal static string? WhyUndrilled(ClusterState s, MemberName host, string fingerprint)
+    /// <summary>Whether this host has a drill, and a UUID by which its replacement would be noticed.</summary>
+    private static bool IdentifiesDrills(ClusterState s, View v)
     {
-        var h = s.Host(host);
-        if (SmartPlugLevel(s.Config, host) is null || h.SmartPlugsDrilled == fingerprint) return null;
-        if (h.IsBeingCutInDrill) return null;
-        return $"its smart plug counts only after a drill (actorha fence drill {host})";
+        var me = s.Host(v.Self);
+        var hasDrill = me.WatchdogDrilled is not null || !me.DrilledLevels.IsEmpty;
+        return hasDrill && v.Hardware.Uuid.Length > 0;
+    }
+
+    /// <summary>Stored drills name no UUID, so they end with the entry that shows another one.</summary>
+    private static IEnumerable<Event> DrillsOfFormerMachine(ClusterState s, View v)
+    {
+        var me = s.Host(v.Self);
+        var former = Machine.Of(me);
+        if (former.IsSameAs(former with { Uuid = v.Hardware.Uuid })) yield break;
+        if (me.WatchdogDrilled is not null) yield return new WatchdogDrillVoided(v.Self);
+        if (me.DrilledLevels.Any(level => level.HasCut)) yield return new FenceDrillsVoided(v.Self);
     }
 
     /// <summary>All hosts report, so that one can be told from the others.</summary>

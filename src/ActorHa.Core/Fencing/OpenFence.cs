@@ -100,7 +100,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
             "challenge",
             $"{host} reported that it is alive, but is {LostHosts.Say(_peer.Verdict)} again: challenged again (request {request.Number})",
             new FenceChallenged(request.Number, host)).On(_peer.Evidence)
-        : Decision.Record("switch", WhySwitched, new FenceSwitching(request.Number, host, v.Self, v.Run)).On(_peer.Evidence);
+        : Decision.Record("switch", WhySwitched, PowerCutRules.Authorise(s, v, host, request.Number)).On(_peer.Evidence);
 
     private string WhySwitched => _phase switch
     {

@@ -24,8 +24,8 @@ internal static class PolicyFences
         var price = ends + HostInventory.Note(s, host);
         // A host with an open request stops feeding its watchdog.
         if (isByWatchdog) return Decision.Record(rule, $"{because}: its watchdog resets it ({requested.Request}){price}", requested);
-        var switching = new FenceSwitching(requested.Request, host, v.Self, v.Run);
-        return Decision.Record(rule, $"{because}: {v.Self} powers it off ({requested.Request}){price}", requested, switching);
+        var switching = PowerCutRules.Authorise(s, v, host, requested.Request);
+        return Decision.Record(rule, $"{because}: {v.Self} powers it off ({requested.Request}){price}", [requested, .. switching]);
     }
 
     /// <summary>

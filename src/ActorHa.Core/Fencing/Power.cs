@@ -24,6 +24,13 @@ public enum Power
     NoLoad,
 }
 
+/// <summary>What follows from a power state.</summary>
+internal static class PowerStates
+{
+    /// <summary>Whether the device lets the host have power. Behind an outlet, the host may be off all the same.</summary>
+    public static bool IsSupplied(this Power power) => power is Power.On or Power.NoLoad;
+}
+
 /// <summary>One reading, with what makes two readings comparable.</summary>
 /// <param name="Power">The verdict.</param>
 /// <param name="Source">Identity of the device that answered (chassis: engine id and serial); readings of a proof must agree in it.</param>

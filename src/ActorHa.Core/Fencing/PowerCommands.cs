@@ -6,7 +6,7 @@ internal static class PowerCommands
     public static Decision PowerOff(ClusterState s, View v, PowerHost c)
     {
         var isOff = s.Host(c.Host) is { IsLiving: false, Joined.Number: > 0 } && !v.Peer(c.Host).IsHeard;
-        if (isOff && s.Host(c.Host) is { SwitchedOff: { WasRunning: true, ByOperator: false } } && WhyNotOff(s, v, c.Host) is null)
+        if (isOff && AutomaticPowerOn.IsOwed(s, c.Host) && WhyNotOff(s, v, c.Host) is null)
             return Decision.Record("power off", $"{c.Operator} keeps {c.Host} off", new HostKeptOff(c.Host));
         if (isOff && s.Host(c.Host).PowerOn is { } waiting) return PowerRules.Drop(c.Host, waiting, $"{c.Operator} requested a power-off");
         if (isOff && s.Config.Hosts.ContainsKey(c.Host))
@@ -85,6 +85,14 @@ internal static class PowerCommands
         ? $"{host} runs guests that ActorHa does not manage: {guests}. Shut them down first, or use --force (they lose their power)"
         : null;
 
+    /// <summary>Whether ActorHa has powered the host on since its device proved it off, as far as this process has read.</summary>
+    public static bool WasSwitchedOn(ClusterState s, View v, MemberName host)
+    {
+        var h = s.Host(host);
+        var endedByDevice = v.RequestEnded.TryGetValue(host, out var ended) && ended == h.LastFenced;
+        return endedByDevice && h.SwitchedOff is null;
+    }
+
     /// <summary>
     /// Why a host that the journal does not show as running may have power anyway; null if nothing contradicts its proof.
     /// </summary>
@@ -93,11 +101,9 @@ internal static class PowerCommands
         const string Help = "power it off at its fence device, or from here after it has joined";
         var h = s.Host(host);
         if (h.Joined == Incarnation.None) return $"{host} has never joined: {Help}";
-        var endedByDevice = v.RequestEnded.TryGetValue(host, out var ended) && ended == h.LastFenced;
-        var wasSwitchedOn = endedByDevice && h.SwitchedOff is null;
         // For a moment, the failure detector's reading is older than the proof.
         var readsOn = v.Peer(host).Power == Power.On && v.SinceLearned(h.LastFenced) > s.Config.Timers.DevicePatience;
-        return wasSwitchedOn || readsOn ? $"{host} has been powered on since it was proven off: {Help}" : null;
+        return WasSwitchedOn(s, v, host) || readsOn ? $"{host} has been powered on since it was proven off: {Help}" : null;
     }
 
     /// <summary>A proof shows only that the host was off then. A member that cannot read the power state now says so.</summary>

@@ -5,7 +5,12 @@ namespace ActorHa.Core;
 public sealed record PowerOffsExpired(MemberName Host) : Event
 {
     /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) => s.With(Host, h => h with { OpenSwitches = [], SwitchEnded = 0 });
+    public override ClusterState Apply(ClusterState s, long index) => s.With(Host, h => h with
+    {
+        OpenSwitches = [],
+        SwitchEnded = 0,
+        Cut = h.Cut is { IsUndone: true } ? null : h.Cut,
+    });
 }
 
 /// <summary>Rules 12 and 19: how long a power-off command without an answer may still take effect.</summary>

@@ -83,7 +83,10 @@ internal static class PowerRules
         foreach (var (host, h) in s.EachHost())
         {
             if (v.Fencers.GetValueOrDefault(host) is not { Outcome: FencerOutcome.Proven or FencerOutcome.LevelFailed } report) continue;
-            var done = report.Outcome == FencerOutcome.Proven;
+
+            // A policy gives an outlet its power back. Whether the host then draws any is up to its cord and its firmware.
+            var isOutletOn = report.Found == Power.On && h.PowerOn?.Operator == PowerOnOrder.ByPolicy;
+            var done = report.Outcome == FencerOutcome.Proven || isOutletOn;
             if (h.PowerOn is { } order && order.Executor == v.Self && order.Run == v.Run && report.Switch == order.Index)
                 return Decision.Record("power-on", $"{host}: {report.Detail}", new PowerOnEnded(host, done, report.Detail));
             // A power-on without quorum is recorded as soon as quorum returns.
@@ -123,11 +126,11 @@ internal static class PowerRules
     {
         foreach (var (host, h) in s.EachHost())
         {
-            if (!StaysOff(h) || h.Drill is not null || !IsWantedBack(s, v, host)) continue;
+            if (h.Drill is not null || !AutomaticPowerOn.IsDue(s, v, host)) continue;
             if (h.PowerOn is { } order && !(order.Executor == v.Self && order.Run != v.Run)
                 && v.SinceLearned(order.Index) < s.Config.Timers.TakeoverAfter * 4) continue;
             if (s.Maintenance is not null) { no.Say(host.Value, $"{host} is not powered on: maintenance is on"); continue; }
-            if (h.Fences >= s.Config.Policies.MaxFences)
+            if (AutomaticPowerOn.IsQuarantined(s, h))
             {
                 no.Alarm(
                     AlarmKind.Quarantine,
@@ -139,35 +142,22 @@ internal static class PowerRules
             if (HypervisorQuorum.WhyNoAutomaticPowerOn(s, v, host) is { } vote) { no.Add(vote); continue; }
             // The surviving host powers it on. The witness steps in if no host does.
             var turn = v.IsHost ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter;
-            var waits = PendingPowerOff.MayCome(s, v with { Now = v.Now - turn }, host)
-                || v.SinceLearned(h.SwitchedOff!.TriedIndex) < Pause(s.Config.Timers, h.SwitchedOff) + turn;
+            var waits = PendingPowerOff.MayCome(s, v with { Now = v.Now - turn }, host) || SincePauseEnded(s, v, h) < turn;
             if (waits) { no.Say(host.Value, $"{host} will be powered on by policy: waiting"); continue; }
             if (v.IsHost && !s.Host(v.Self).IsFit) continue;
             return Decision.Record(
                 "power-on-again",
                 $"{host} was fenced and its failover is recorded: {v.Self} powers it on (policy)",
-                new PowerOnOrdered(host, v.Self, v.Run, "policy"));
+                new PowerOnOrdered(host, v.Self, v.Run, PowerOnOrder.ByPolicy));
         }
         return null;
     }
 
-    private static bool IsWantedBack(ClusterState s, View v, MemberName host) =>
-        IsWantedByPolicy(s, host)
-        || s.Derived.FollowedReplicas.Any(vm => s.Vm(vm).Replication?.Source == host && ZfsReplicaHosts.IsSourceAwaited(s, v, vm));
-
-    /// <summary>Somebody may be working on a host that was off before its fence, so <c>restore</c> leaves that off.</summary>
-    private static bool IsWantedByPolicy(ClusterState s, MemberName host) => s.Config.Policies.PowerOnAfterFence switch
-    {
-        PowerOnPolicy.On => true,
-        PowerOnPolicy.Restore => s.Host(host).SwitchedOff is { WasRunning: true },
-        _ => false,
-    };
-
     /// <summary>Hosts that the policy powers on without quorum, because quorum may never return without them.</summary>
     public static IEnumerable<MemberName> AgainWithoutQuorum(ClusterState s, View v) =>
         from host in s.Hosts.Keys
-        where StaysOff(s.Host(host)) && IsWantedByPolicy(s, host)
-        where s.Maintenance is null && s.Host(host).Fences < s.Config.Policies.MaxFences
+        where AutomaticPowerOn.IsDueByPolicy(s, v, host)
+        where s.Maintenance is null && !AutomaticPowerOn.IsQuarantined(s, s.Host(host))
         where IsDue(v, host) && WhyNotWithoutQuorum(s, v, host) is null
         where HypervisorQuorum.WhyNoAutomaticPowerOn(s, v, host) is null
         select host;
@@ -177,11 +167,16 @@ internal static class PowerRules
         || (v.Fencers.GetValueOrDefault(host) is { Outcome: FencerOutcome.LevelFailed } report && report.Switch == on.Number
             && v.Now - (v.NotQuorateSince ?? v.Now) >= WithoutQuorumAfter * Math.Pow(2, Math.Min(-on.Number, 10)));
 
-    /// <summary>Fenced by ActorHa rather than powered off by an operator, and not back yet.</summary>
-    private static bool StaysOff(HostState h) => h is { IsLiving: false, IsClosed: false, SwitchedOff.ByOperator: false };
+    /// <summary>There is no pause before the first attempt; after that it doubles. The result is negative during the pause.</summary>
+    private static TimeSpan SincePauseEnded(ClusterState s, View v, HostState h)
+    {
+        var timers = s.Config.Timers;
+        var (tries, triedIndex) = h.SwitchedOff is { } off ? (off.Tries, off.TriedIndex) : (h.Cut!.Tries, h.Cut.TriedIndex);
+        var since = v.SinceLearned(triedIndex);
+        if (tries == 0) return since;
 
-    /// <summary>No pause before the first attempt; after that it doubles.</summary>
-    private static TimeSpan Pause(Timers t, SwitchedOff off) => off.Tries == 0
-        ? TimeSpan.Zero
-        : TimeSpan.FromTicks(Math.Min(t.RetryMost.Ticks, t.RetryFirst.Ticks << Math.Clamp(off.Tries - 1, 0, 20)));
+        // The failure detector's "off" may be older than the last power-on.
+        if (h.Cut is { IsUndone: true }) return since - timers.RetryMost;
+        return since - TimeSpan.FromTicks(Math.Min(timers.RetryMost.Ticks, timers.RetryFirst.Ticks << Math.Clamp(tries - 1, 0, 20)));
+    }
 }

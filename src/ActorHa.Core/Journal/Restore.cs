@@ -34,6 +34,7 @@ public sealed record JournalRestored(string Operator) : Event
             Watchdog = null,
             PowerOn = null,
             SwitchedOff = null,
+            Cut = null,
             Drill = null,
             WatchdogDrill = null,
         }),
@@ -125,7 +126,7 @@ internal static class RestoreRules
         }
         var runs = about.Where(vm => v.Vms[vm] is { Condition: VmCondition.Running } seen && !IsPeoplesOwn(s, vm, seen)).ToList();
         var byHand = runs.FindAll(vm => first && IsOnlyCopyOnLastHost(s, v, vm));
-        var (running, strays, epoch) = (new List<ReportedVm>(), new List<VmStrayFound>(), s.LastEpoch);
+        var (running, strays, epoch) = (new List<ReportedVm>(), new List<Event>(), s.LastEpoch);
         foreach (var vm in runs)
         {
             var seen = v.Vms[vm];
@@ -133,7 +134,7 @@ internal static class RestoreRules
             // A manually started copy is recorded in the same entry, so that nobody starts another beside it.
             else if (IsCopy(s, v.Self, vm, seen))
             {
-                if (!IsLeftToTheSearch(s, vm)) strays.Add(new(vm, v.Self, me.Joined, v.Run, seen.Pid));
+                if (!IsLeftToTheSearch(s, vm)) strays.Add(RecordOfCopy(s, v, vm));
             }
             // Without a restore, a process under its current ownership needs no report. An adopted process carries no epoch, and stays
             // identified by its process ID.
@@ -146,6 +147,14 @@ internal static class RestoreRules
         var wanted = byHand.Where(vm => !s.Vm(vm).Wanted).Select(vm => new VmWanted(vm, true, s.Config.Vms[vm].Driver));
         Event[] events = [reported, .. wanted, .. strays, .. unsettled, .. departures];
         return Decision.Record("report", $"{v.Self} reports its running VMs: {names}", events);
+    }
+
+    private static Event RecordOfCopy(ClusterState s, View v, VmName vm)
+    {
+        var found = s.Derived.Seen(v).First(seen => seen.Vm == vm);
+        return OnlyCopy.MayBe(s, v, found)
+            ? new VmSearchBegan(vm, AfterMaintenance: false)
+            : new VmStrayFound(vm, v.Self, s.Host(v.Self).Joined, v.Run, found.Seen.Pid);
     }
 
     /// <summary>Whether a person has started the VM here before a recovery. All other hosts are confirmed off, so it is kept.</summary>

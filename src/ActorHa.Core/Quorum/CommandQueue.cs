@@ -99,7 +99,7 @@ internal sealed class CommandQueue(DecisionContext context, AppliedJournal journ
     private void PowerOnByPolicy()
     {
         if (journal.State.IsObserving) return;
-        foreach (var host in PowerRules.AgainWithoutQuorum(journal.State, View)) OrderUnrecordedPowerOn(host, "policy");
+        foreach (var host in PowerRules.AgainWithoutQuorum(journal.State, View)) OrderUnrecordedPowerOn(host, PowerOnOrder.ByPolicy);
     }
 
     /// <summary>The only command that needs no quorum, because a host that ActorHa powered off may be the missing vote.</summary>

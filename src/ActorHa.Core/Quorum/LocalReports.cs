@@ -13,6 +13,7 @@ internal sealed class LocalReports
         LinksReported report => v with { Links = report.Links },
         FenceProgressReported report => v with { Fencers = v.Fencers.SetItem(report.Host, report.Report) },
         ProtectionReported report when v.MayFence(s) => WithProtection(v, report.Host, report.Protection),
+        FalseOffReported report => v with { FalseOffs = v.FalseOffs.SetItem(report.Host, report.Finding) },
         VmStatusReported report => v with { Vms = v.Vms.SetItem(report.Vm, report.Seen) },
         VmsDescribed report => WithDescriptions(v, report.Vms),
         DeviceVoteReported report => v with { DeviceVote = report.Vote },

@@ -29,7 +29,7 @@ internal static class WitnessRights
     private static bool IsOfFencing(Event e) => e
         is FenceRequested or FenceChallenged or FenceSwitching or FenceProgressed or FenceLevelFailed or FenceStalled or FenceEnded
         or FenceWithdrawn or FenceHalfProven or ProofReported or FencingDisarmed or PowerOnOrdered or PowerOnEnded
-        or FenceReasonChanged or HostKeptOff or FenceDisputedByPeer or PowerOffsExpired;
+        or FenceReasonChanged or HostKeptOff or FenceDisputedByPeer or PowerOffsExpired or PowerFound;
 
     private static bool IsOfOperators(Event e) => e
         is VmWanted or VmMoveOrdered or VmMovePlanned or VmMoveDropped or VmKeptOnHost or VmGroupMoveBegan or VmGroupMoveEnded

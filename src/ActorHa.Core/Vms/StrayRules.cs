@@ -13,7 +13,11 @@ internal static class StrayRules
         foreach (var found in s.Derived.Seen(v))
         {
             var (vm, state, seen, owned) = found;
-            if (seen.Condition != VmCondition.Running || MayRun(state, seen, owned) || !IsOnlyCopy(s, v, found)) continue;
+            if (seen.Condition != VmCondition.Running || MayRun(state, seen, owned)) continue;
+            // Other rules adopt these.
+            if (RestoreRules.IsToAdopt(s, vm, seen) || OperationRules.IsToAdopt(s, found)) continue;
+            if (!OnlyCopy.Is(s, v, found)) continue;
+
             var epoch = s.LastEpoch.Next();
             List<Event> events = [new VmAdopted(vm, v.Self, s.Host(v.Self).Joined, epoch, seen.Pid)];
             var user = seen.Activity.Task?.User ?? found.Config!.Driver;
@@ -53,6 +57,12 @@ internal static class StrayRules
             }
             if (OperationRules.IsToAdopt(s, found) || MigrationRules.IsPartOfOne(s, v, found)) continue;
             if (SearchRules.MayKeep(s, v, found)) continue;
+            if (state.Search is null && IsStartingUp(s, v, state) && OnlyCopy.MayBe(s, v, found))
+                return Decision.Record(
+                    "search",
+                    $"{vm} runs on {v.Self}, which is starting up: the hosts search for other copies",
+                    new VmSearchBegan(vm, AfterMaintenance: false));
+
             var isExpected = state.Operation is { IsEnding: true } ending && ending.Involves(s, v.Self);
             if (!isExpected) no.Alarm(AlarmKind.StrayVm, vm.Value, $"{vm} runs on {v.Self} without permission: stopping it");
             // A copy that appeared after the recorded one was stopped needs its own entry.
@@ -68,17 +78,10 @@ internal static class StrayRules
     /// <summary>Permission to run: owned by this boot of this host, under this epoch.</summary>
     private static bool MayRun(VmState state, VmObservation seen, bool owned) => owned && seen.Epoch == state.Epoch;
 
-    private static bool IsOnlyCopy(ClusterState s, View v, in SeenVm found)
+    /// <summary>Whether this host is not admitted yet, or has not reported on the VM in this boot.</summary>
+    private static bool IsStartingUp(ClusterState s, View v, VmState state)
     {
-        var (vm, state, seen, _) = found;
-        if (found.Config is not { HasOtherStarters: true } config || seen.Activity.IsInert != false) return false;
-        if (s.IsOwned(vm) && state.Stop is not null) return false;
-        // Other rules adopt these.
-        if (RestoreRules.IsToAdopt(s, vm, seen) || OperationRules.IsToAdopt(s, found)) return false;
-        if (state.Outside is not null && !OutsideRules.IsTheOneThatLeft(s, found)) return false;
-        if (s.Config.Hosts.Keys.Any(host => host != v.Self && Presence.Of(s, vm, host).IsThere != false)) return false;
-        var disks = seen.Disks is { } live ? v.DisksOf(vm, config with { Definition = live.Definition }) : null;
-        var question = new Question(s, v, vm, v.Self) { Disks = disks };
-        return Searches.CanSearch(s) && Eligibility.Of(Purpose.Adopt, question) is null;
+        var me = s.Host(v.Self);
+        return me.Admitted != me.Joined || me.Reported < state.Added;
     }
 }

@@ -25,6 +25,7 @@ public sealed record HostJoined(MemberName Host, Incarnation Incarnation, BootId
             PowerOn = null,
             Watchdog = null,
             SwitchedOff = null,
+            Cut = h.Cut?.AfterJoin(),
             Drill = h.Drill is { Off: > 0 } d ? d with { Joined = index } : h.Drill,
             // Its hypervisor may have started VMs at boot, so the host must look for them again before anybody starts one.
             Reported = s.Config.Vms.Any(vm => vm.Value.HasOtherStarters) ? Math.Min(h.Reported, s.Restored) : h.Reported,
@@ -41,6 +42,7 @@ public sealed record HostAdmitted(MemberName Host, Incarnation Incarnation) : Ev
         {
             Admitted = Incarnation,
             OpenSwitches = [],
+            Cut = null,
             Leaving = false,
             Drill = h.Drill is { Joined: > 0 } d ? d with { Admitted = index } : h.Drill,
         });
@@ -78,7 +80,7 @@ public sealed record HostLeaving(MemberName Host, Incarnation Incarnation) : Eve
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).Joined != Incarnation
         ? s
-        : s.With(Host, h => h with { Leaving = true });
+        : s.With(Host, h => h with { Leaving = true, Cut = h.OpenCut });
 }
 
 /// <summary>The host was healthy for a whole window, or an operator released it: its fence count is reset.</summary>

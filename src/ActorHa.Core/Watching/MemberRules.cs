@@ -21,17 +21,17 @@ internal static class MemberRules
 
     /// <summary>
     /// Why this machine may not join under its name; null = it may. Rule 7 assumes that a host is one machine: another machine's boot
-    /// proves nothing about the first one's VMs. So if the previous boot has VMs and shares no network address with this one, it must be
-    /// proven off first.
+    /// proves nothing about the first one's VMs. So if the previous boot has VMs and was on another machine, it must be proven off
+    /// first.
     /// </summary>
     public static string? OtherMachine(ClusterState s, View v)
     {
         var host = s.Host(v.Self);
         if (!v.IsHost || host.Boot == v.Boot || !host.IsLiving) return null;
-        if (host.Macs.IsEmpty || v.Macs.IsEmpty || host.Macs.Intersect(v.Macs).Any()) return null;
+        if (host.Macs.IsEmpty || v.Macs.IsEmpty || Machine.Of(host).IsSameAs(Machine.Of(v))) return null;
         var owned = Presence.Vms(s, v.Self);
         if (owned.Count == 0) return null;
-        return $"another machine is called {v.Self}, which has {string.Join(", ", owned)} and none of the network addresses here: "
+        return $"another machine is called {v.Self}, which has {string.Join(", ", owned)} and other network cards or another UUID: "
             + "this one cannot join until the other is fenced";
     }
 

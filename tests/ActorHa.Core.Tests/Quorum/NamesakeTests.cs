@@ -53,7 +53,7 @@ public sealed class NamesakeTests
     {
         Case NewBoot() => TheSite().As(A, life: 2).Sees(v => v with { Macs = [.. Elsewhere] });
         NewBoot().Decides().ThenNothing(
-            "another machine is called applejack, which has lists, mail, monitor, tickets and none of the network addresses here",
+            "another machine is called applejack, which has lists, mail, monitor, tickets and other network cards or another UUID",
             alarm: true);
         // Nor does it speak for the first one: its own stop would be announced in that one's name.
         NewBoot().Commands(new AnnounceStop(Sec(60), "system")).ThenNothing("another machine is called applejack");

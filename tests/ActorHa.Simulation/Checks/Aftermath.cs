@@ -23,6 +23,9 @@ public enum Aftermath
 
     /// <summary>All members but one host are lost, and operators use the commands for that.</summary>
     LastHost,
+
+    /// <summary>The first fence level reports "off" for running hosts. It must be disarmed, so that a short silence moves no guest.</summary>
+    FalseOff,
 }
 
 /// <summary>Plays an <see cref="Aftermath"/>.</summary>
@@ -57,6 +60,7 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         if (plan.Fate != Fate.Healed) return Aftermath.None;
         var isFenced = plan.Variant is { Protected: Protected.Yes, Watchdogs: null, Size.Count: > 2 };
         if (isFenced && own.Next(3) > 0) return Aftermath.UnprovableFence;
+        if (own.Next(8) == 0) return Aftermath.FalseOff;
         return own.Next(3) == 0 ? Aftermath.Forecast : Aftermath.ForecastWithDamage;
     }
 
@@ -68,6 +72,7 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         if (world.Audit.Exempt(Exemption.NotAtRest, !liveness.IsWell)) return;
         if (plan.Aftermath == Aftermath.Isolation) new IsolationAftermath(world, plan.LastFault!, liveness).Play();
         else if (plan.Aftermath == Aftermath.LastHost) new LastHostAftermath(world, plan, liveness).Play();
+        else if (plan.Aftermath == Aftermath.FalseOff) DisarmsAFalseLevel();
         else if (plan.Aftermath != Aftermath.UnprovableFence) KeepsTheForecast();
         else if (Hosts.Count > 2) GoesOnBesideAnUnprovableFence();
     }
@@ -100,6 +105,24 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
 
         bool HasStarted(VmForecast vm) => world.Starts.Where(start => start.At >= began && start.Vm == vm.Vm)
             .Any(start => start.Host == vm.Target || world.Audit.Exempt(Exemption.AnotherReplica, vm.Loss is not null));
+    }
+
+    private void DisarmsAFalseLevel()
+    {
+        if (Hosts.Count < 2) return;
+
+        world.Say("aftermath", "the first fence level ignores commands, and reports every host as off");
+        (world.Chassis.Odd, world.Chassis.Ignores) = (Power.Off, true);
+        // A member reads the level at its next check, and again a moment later.
+        var limit = (State.Config.Timers.ProtectionCheck + State.Config.Timers.RetryMost).TotalSeconds * 1.5;
+        if (!Within(limit, () => Hosts.TrueForAll(host => Arming.WhyNot(State, host.Name).Length > 0)))
+            Fail("a fence level that reports off for running hosts is still armed");
+        if (IsDisturbed) return;
+
+        world.Isolate(Pick(Hosts).Name.Value);
+        world.Run(3);
+        world.Heal();
+        world.Run(10);
     }
 
     private void GoesOnBesideAnUnprovableFence()

@@ -12,6 +12,7 @@ internal static class NewSiteFaults
     [
         Lasting("cord pulled", (_, host, isOn) => host.Machine.Supply.SetCord(!isOn)),
         Lasting("first fence level dead", (_, host, isOn) => host.Machine.BmcIsDead = isOn),
+        Lasting("interfaces come and go", (_, host, isOn) => host.Machine.Hardware.HasChangingInterfaces |= isOn),
         Lasting("QDevice dead", (world, _, isOn) => world.Corosync.IsQDeviceDead = isOn),
         Lasting("hypervisor answers late to a new agent", (_, host, isOn) =>
         {

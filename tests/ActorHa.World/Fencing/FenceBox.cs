@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorHa.Core;
 
 namespace ActorHa.World;
@@ -36,6 +37,7 @@ internal sealed class FenceBox(WorldModel world, SimMember member, SimMember tar
             switch (effect)
             {
                 case ReportFence progress: member.Tell(new FenceProgressReported(target.Name, progress.Report)); break;
+                case ReportFalseOff found: member.Tell(new FalseOffReported(target.Name, found.Finding)); break;
                 case WakeFencer wake: member.PostLater(wake.After, this, new FenceTick()); break;
                 case ScheduleStallCheck stall: member.PostLater(stall.After, this, new StallCheck()); break;
                 case ReadPower reading: Read(reading.Level, answer => answer); break;
@@ -83,6 +85,9 @@ internal sealed class FenceBox(WorldModel world, SimMember member, SimMember tar
         var protection = new Protection(isReady, isWrong, check.Fingerprint, detail, member.Machine.Now + new TimeSpan(1))
         {
             RoundTrip = isReady ? world.FenceLevels[found.IndexOf(true)].SlowAgent : null,
+            Readings = world.FenceLevels.Index()
+                .Where(level => level.Item.ShownInCheck(member, target.Machine) != Power.Unknown)
+                .ToImmutableSortedDictionary(level => level.Index, level => level.Item.ShownInCheck(member, target.Machine)),
             IdentifyingLevels = [.. Enumerable.Range(0, found.Count).Where(i => found[i] == true && !world.FenceLevels[i].Kind.IsOutlet())],
         };
         if (world.FenceLevels is [{ ForeignGuid: { } guid }] && found[0] is not null)

@@ -88,9 +88,6 @@ public sealed class SimFenceLevel(WorldModel world)
     /// <summary>The GUID that its BMCs have instead of their hosts' UUIDs; null = they have those.</summary>
     public string? ForeignGuid { get; set; }
 
-    /// <summary>Address of a machine's network interface.</summary>
-    public string Mac(SimMachine machine) => $"02:00:00:00:0{machine.Hardware}:0{machine.Slot}";
-
     /// <summary>Held SETs arrive now.</summary>
     public void ReleaseHeld()
     {
@@ -214,8 +211,11 @@ public sealed class SimFenceLevel(WorldModel world)
         if (!Hears(by, target)) return null;
         Heard(by);
         if (Kind.IsOutlet()) return isKnownToRun ? true : null;
-        return macs.Contains(Mac(Slot(target)));
+        return macs.Contains(Slot(target).Hardware.Card);
     }
+
+    /// <summary>The power state that a periodic check reads.</summary>
+    internal Power ShownInCheck(SimMember by, SimMachine target) => Hears(by, target) ? Odd ?? PowerOf(Slot(target)) : Power.Unknown;
 
     /// <summary>The stamp for a member's next power-off commands. That of a chassis needs an earlier answer.</summary>
     internal ChassisStamp? StampFor(SimMember by) =>
@@ -267,7 +267,7 @@ public sealed class SimFenceLevel(WorldModel world)
 
     private void Hit(SimMachine machine, SimMember by)
     {
-        var wasRunning = machine.Powered;
+        var wasRunning = machine.Powered && !(Kind.IsOutlet() && machine.Supply.HasSecondCord);
         if (wasRunning && Swapped && world.Journal.State.Host(Slot(machine).Name).Drill is not null)
             world.Audit.Power.HitByDrill(machine, by);
         else if (wasRunning) world.Audit.PoweredOff(machine, by, Name);

@@ -35,8 +35,11 @@ public sealed class SimPowerSupply(WorldModel world, SimMachine machine)
     /// <summary>Whether the cord is in the outlet.</summary>
     public bool HasCord { get; private set; } = true;
 
+    /// <summary>Whether the machine has a second cord, in a socket that no fence device switches.</summary>
+    public bool HasSecondCord { get; set => Change(() => field = value); }
+
     /// <summary>Whether the machine could run.</summary>
-    public bool IsLive => HasMains && IsOutletOn && HasCord;
+    public bool IsLive => HasMains && (HasSecondCord || (IsOutletOn && HasCord));
 
     /// <summary>Whether the machine's BMC has power, and has booted.</summary>
     public bool RunsBmc => IsLive && !(world.Time.Now - _returnedAt < BmcBootTime);
@@ -47,7 +50,7 @@ public sealed class SimPowerSupply(WorldModel world, SimMachine machine)
     /// <summary>The cord is pulled, or plugged in.</summary>
     public void SetCord(bool isIn) => Change(() => HasCord = isIn);
 
-    /// <summary>The outlet is switched. Only a fence switches it off.</summary>
+    /// <summary>The outlet is switched.</summary>
     internal void SetOutlet(bool isOn) => Change(() => IsOutletOn = isOn);
 
     /// <summary>A person does whatever it takes to give the machine power.</summary>

@@ -61,8 +61,8 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     /// <summary>What its wall clock is wrong by.</summary>
     public TimeSpan WallError { get; set; }
 
-    /// <summary>How often it was replaced by other hardware: its network addresses are others then.</summary>
-    public int Hardware { get; set; }
+    /// <summary>What it is known by.</summary>
+    public SimHardware Hardware { get; } = new(slot);
 
     /// <summary>Time it needs to boot; null = the world's.</summary>
     public TimeSpan? BootTime { get; set; }
@@ -107,6 +107,7 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
         if (Powered) return;
         (Powered, Frozen, CutByFence, Booted) = (true, false, false, false);
         _boots++;
+        Hardware.Boot();
         PoweredAt = world.Time.Now;
         var boot = new BootId($"{slot:0000}{_boots:0000}-0000-4000-8000-000000000000");
         (Boot, WireBoot) = (boot, WireIds.Of(boot));

@@ -100,7 +100,6 @@ public sealed class Player
             case "start-agent": w.Member.StartAgent(); break;
             case "shutdown": w.Member.Command(new LeaveHost("system")); break;
             case "stick-mind": w.Member.MindStuck = true; break;
-            case "replace-machine": w.Member.Machine.Hardware++; break;
             case "another-machine": AnotherMachine(w.Member); break;
             case "starve": w.Member.Lag = w.Member.BeatLag = TimeSpan.FromMilliseconds(w.Number(2)); break;
             case "silence-watch": w.Member.WatchSilent = true; break;

@@ -26,6 +26,21 @@ internal static class SiteStories
             case "new-secrets": world.Recovery.HasNewSecrets = true; break;
             case "replace-member": world.Recovery.Replace(w.Member); break;
             case "expect" when w[1] == "checkpoint-read": w.Expect(world.Journal.Checkpoints.Reads > 0 == w.Is(2, "yes", "no")); break;
+            case "replace-machine": w.Member.Machine.Hardware.Replace(w.Count > 2 && w.Is(2, "old-card", "new-card")); break;
+            case "interfaces": w.Member.Machine.Hardware.HasChangingInterfaces = w.Is(2, "change", "stay"); break;
+            case "expect" when w[1] == "can-be-fenced":
+                w.Expect((Arming.WhyNot(world.Journal.State, w.MemberAt(2).Name).Length == 0) == w.Is(3, "yes", "no"));
+                break;
+            case "expect" when w[1] == "level-drilled":
+                w.Expect(FenceLevels.IsDrilled(world.Journal.State, w.MemberAt(2).Name, level: 0) == w.Is(3, "yes", "no"));
+                break;
+            case "second-cord": w.Member.Machine.Supply.HasSecondCord = w.Is(2, "in", "out"); break;
+            case "outlet": w.Member.Machine.Supply.SetOutlet(w.Is(2, "on", "off")); break;
+            case "expect" when w[1] == "outlet": w.Expect(w.MemberAt(2).Machine.Supply.IsOutletOn == w.Is(3, "on", "off")); break;
+            case "outlook":
+                var outlook = PowerOnOutlook.Of(w.Member.Mind!.State, w.Member.Mind.View, w.MemberAt(2).Name);
+                world.Say("status", $"{outlook.Sentence} {outlook.Command}".TrimEnd());
+                break;
             case "can-sleep": world.CanSleep.Add(w.Member.Name); break;
             case "suspend": w.Member.Machine.Suspend(); break;
             case "bmc": w.Member.Machine.BmcIsDead = w.Is(2, "dead", "alive"); break;

@@ -13,7 +13,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     private readonly DeviceSpeed _speed = new();
     private readonly PowerCommandLog _commands = new();
     private readonly RepeatSchedule _repeats = new();
-    private readonly RunningBeforeCut _running = new();
+    private readonly PowerFinding _power = new();
 
     /// <summary>The effects of the message that is being handled.</summary>
     private List<FenceEffect> _effects = [];
@@ -37,6 +37,9 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     /// <summary>When this member was last stalled, or got an order that was decided while it heard nobody.</summary>
     private Instant? _lateAt;
 
+    /// <summary>See <see cref="FencerReport.NextStepBy"/>.</summary>
+    private Instant? _nextStepBy;
+
     private bool _isReading;
     private Instant _nextReadAt;
 
@@ -58,6 +61,12 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     private bool IsPoweringOff => IsWorking && !Order.SwitchOn;
 
     private bool IsDeviceBusy => _commands.IsInFlight || _isReading;
+
+    /// <summary>Whether the journal is still to learn what the device shows.</summary>
+    private bool IsPowerWanted => IsPoweringOff && _target.Recorded is Power.Off or Power.Unknown;
+
+    /// <summary>How long a reading says what the power is before a command.</summary>
+    private TimeSpan ReadingLasts => Timers.SuspectAfter + (_speed.Call(Timers) * 2);
 
     private int Level => Order.Level % Math.Max(1, _target.Levels);
 
@@ -131,12 +140,14 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         _orderedAt = now;
         _isDone = false;
         _repeats.Restart(now);
-        _running.BeginAttempt(order.Request);
+        _nextStepBy = null;
 
         // The commands of the previous level still count, but its readings were about other plugs.
         var isNextLevel = order.Switch == _commands.Entry;
         if (isNextLevel) _firstOff = null;
         else _commands.Restart(order.Switch);
+        _commands.BeginLevel();
+        _power.Begin(Level, isUntouched: order.Level < _target.Levels && (isNextLevel || _target.IsFirstAttempt));
 
         var isAlive = _peer.Verdict is Verdict.Alive && order is { StandDown: true, SwitchOn: false };
         if (isAlive) StandDown("it is seen alive before the first power-off command");
@@ -146,7 +157,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             _repeats.MakeDueAfterOneRound();
             ReadLater(Timers.Settle, now);
         }
-        else if (IsPoweringOff && !isNextLevel && _running.NeedsReading(_target, Level, _peer, _speed, now))
+        else if (IsPowerWanted && !_power.HasReading(_peer, ReadingLasts, now))
         {
             _repeats.MakeDueAfterOneRound();
             Read(now);
@@ -156,10 +167,11 @@ public sealed class FenceExecutor(Timers timers, Instant started)
 
     private void SendCommand(Instant now)
     {
+        if (!_commands.HasLevelBegun) _power.NoteFirstCommand(ReadingLasts, now);
         _commands.Begin(now);
-        if (IsPoweringOff) _running.NoteCommand(Timers, _speed, now);
         if (_commands.Count == 1) ReportProgress(TimeSpan.Zero, now);
         _effects.Add(Order.SwitchOn ? new SendPowerOn(Level) : new SendPowerOff(Level, Order.Switch));
+        ReportPowerFound();
     }
 
     private void OnCommandEnded(PowerCommandEnded outcome, Instant now)
@@ -224,7 +236,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     {
         _isReading = false;
         _lastAnswer = $"{read.Reading.Power} ({read.Reading.Detail})";
-        _running.NoteReading(_target, read);
+        _power.NoteReading(read, isAfterCommand: _commands.HasLevelBegun);
         if (!IsWorking)
         {
             // The failure detector requested this reading during a silence. It can be the first of the two.
@@ -232,6 +244,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             return;
         }
 
+        ReportPowerFound();
         if (_commands.IsInFlight) return;
         if (IsPoweringOff) OnReadingAfterPowerOff(read, now);
         else if (read.Reading.Power == Power.On) Finish(ReportOf(FencerOutcome.Proven, "reads on"));
@@ -240,8 +253,8 @@ public sealed class FenceExecutor(Timers timers, Instant started)
 
     private void OnReadingAfterPowerOff(PowerRead read, Instant now)
     {
-        // No reading is proof before the first command, because anybody could be powering the host on.
-        if (!ShowsOff(read) || _commands.Count == 0)
+        // No reading is proof before the level's first command, because anybody could be powering the host on.
+        if (!ShowsOff(read) || !_commands.HasLevelBegun)
         {
             Remember(read, now);
             if (GivesWayToNextLevel(read)) FailLevel($"its device does not answer, last reading {_lastAnswer}");
@@ -267,7 +280,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     /// </summary>
     private bool GivesWayToNextLevel(PowerRead read) =>
         Order.Level < _target.Levels - 1
-        && _commands.IsLastUnanswered
+        && _commands is { HasLevelBegun: true, IsLastUnanswered: true }
         && read.Reading.Power == Power.Unknown;
 
     /// <summary>An "off" counts only if it was requested after the host's newest join, and after its last sign of life.</summary>
@@ -314,7 +327,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             return;
         }
 
-        if (_commands.Count == 0) _repeats.Restart(now);
+        if (!_commands.HasLevelBegun) _repeats.Restart(now);
         else _repeats.BackOff(now);
         SendCommand(now);
     }
@@ -332,7 +345,8 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         if (!IsWorking) return;
 
         var isUnacknowledged = _commands is { Count: 0 } or { AreAllAnswered: false, IsInFlight: false };
-        if (isDeviceWrong && IsPoweringOff)
+        // An order against a host that is known to run goes on reading, so that a FalseOffDetector gets its second reading.
+        if (isDeviceWrong && Order.StandDown)
             FailLevel($"the device reports power off, but the host responded after that: the device or the slot is wrong ({_lastAnswer})");
         else if (isUnacknowledged && IsStoppedBySignOfLife(since: _orderedAt))
             StandDown("it is seen alive after unacknowledged power-off commands");
@@ -368,13 +382,23 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         _speed.Answered(callTook);
         if (!NeedsDeviceAlone) return;
         var call = _speed.Call(Timers);
-        var report = ReportOf(FencerOutcome.Working, $"its device takes {Spans.Of(call)} for a call");
-        _effects.Add(new ReportFence(report with { AllAnswered = false, NextStepBy = now + (call * 2) }));
+        _nextStepBy = now + (call * 2);
+        ReportWorking($"its device takes {Spans.Of(call)} for a call");
     }
+
+    /// <summary>Reports at once, because this member may be gone before the fence ends.</summary>
+    private void ReportPowerFound()
+    {
+        var isNews = IsPowerWanted && _power.Found != Power.Unknown && _power.Found != _target.Recorded;
+        if (isNews) ReportWorking($"its device has shown the power {(_power.Found == Power.On ? "on" : "off")}");
+    }
+
+    private void ReportWorking(string detail) =>
+        _effects.Add(new ReportFence(ReportOf(FencerOutcome.Working, detail) with { AllAnswered = false, NextStepBy = _nextStepBy }));
 
     private void FinishWithProof(OffReading first, PowerReading second, Instant now)
     {
-        var proof = first.ToProof(second, Order, _commands, now) with { WasRunning = _running.WasRunning };
+        var proof = first.ToProof(second, Order, _commands, now);
         Finish(ReportOf(FencerOutcome.Proven, _lastAnswer) with { Proof = proof, StrikesFor = _commands.MayCutPowerFor });
     }
 
@@ -383,7 +407,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     private void FailLevel(string why) => Finish(ReportOf(FencerOutcome.LevelFailed, why));
 
     private FencerReport ReportOf(FencerOutcome outcome, string detail) =>
-        new(Order.Switch, Order.Level, outcome, _commands.Count, _commands.AreAllAnswered, null, detail);
+        new(Order.Switch, Order.Level, outcome, _commands.Count, _commands.AreAllAnswered, null, detail) { Found = _power.Found };
 
     private void Finish(FencerReport report)
     {

@@ -16,17 +16,21 @@ public sealed record FenceOrdered(FenceOrder? Order) : FenceMessage;
 /// </param>
 public sealed record FenceTarget(Incarnation Incarnation, int Levels, Timers Timers, bool AgentLost) : FenceMessage
 {
-    /// <summary>The levels that can show the host running. None unless the policy asks for that.</summary>
-    public IReadOnlyList<int> LevelsThatShowHost { get; init; } = [];
+    /// <summary>What the journal has of the host's power before its fence; null if no policy depends on that.</summary>
+    public Power? Recorded { get; init; }
+
+    /// <summary>Only one power-off has been authorised for the open request.</summary>
+    public bool IsFirstAttempt { get; init; }
 
     /// <summary>The message for a host's fencer after the state has changed.</summary>
     public static FenceTarget Of(ClusterState s, MemberName host)
     {
+        var h = s.Host(host);
         var levels = s.Config.Hosts.GetValueOrDefault(host)?.Fencing ?? [];
-        var target = new FenceTarget(s.Host(host).Joined, levels.Length, s.Config.Timers, s.Config.Policies.FenceWhenAgentLost);
-        if (s.Config.Policies.PowerOnAfterFence != PowerOnPolicy.Restore) return target;
-        var showing = Enumerable.Range(0, levels.Length).Where(level => PowerRestore.ShowsHostRunning(s.Config, levels[level]));
-        return target with { LevelsThatShowHost = [.. showing] };
+        var target = new FenceTarget(h.Joined, levels.Length, s.Config.Timers, s.Config.Policies.FenceWhenAgentLost);
+        if (h.Request is not { } request || !PowerCutRules.IsToBeUndone(s, request.Reason)) return target;
+
+        return target with { Recorded = h.OpenCut?.Found ?? Power.Unknown, IsFirstAttempt = request.Switches == 1 };
     }
 }
 

@@ -20,6 +20,9 @@ public sealed record FencerReport(long Switch, int Level, FencerOutcome Outcome,
 
     /// <summary>The fencer has stood down because the device refused a command.</summary>
     public bool IsRefused { get; init; }
+
+    /// <summary>See <see cref="PowerFinding.Found"/>.</summary>
+    public Power Found { get; init; }
 }
 
 /// <summary>The result of this member's check of a host's fencing.</summary>
@@ -41,6 +44,9 @@ public sealed record Protection(bool Ready, bool Wrong, string Fingerprint, stri
 
     /// <summary>The fence levels of which that is true.</summary>
     public ImmutableArray<int> IdentifyingLevels { get; init; } = [];
+
+    /// <summary>The fence levels whose plugs have all answered: "off" if all are off, and otherwise "on".</summary>
+    public ImmutableSortedDictionary<int, Power> Readings { get; init; } = ImmutableSortedDictionary<int, Power>.Empty;
 
     /// <summary>By fence level, the GUID of a BMC that is no member's UUID.</summary>
     public ImmutableSortedDictionary<int, string> ForeignGuids { get; init; } = ImmutableSortedDictionary<int, string>.Empty;

@@ -14,6 +14,7 @@ public sealed class HostFencer(Instant started, Func<string?> fingerprint)
     private readonly FenceExecutor _executor = new(new Timers(), started);
     private readonly ProtectionSchedule _checks = new(fingerprint);
     private readonly StallMeter _stalls = new();
+    private readonly FalseOffDetector _falseOffs = new();
     private bool _hasPowerOffOrder;
     private bool _isReadingForWatcher;
 
@@ -33,6 +34,7 @@ public sealed class HostFencer(Instant started, Func<string?> fingerprint)
         _stalls.NoteMessage(now);
         _checks.Receive(message, Timers, _executor.NeedsDeviceAlone, effects);
         Note(message, effects);
+        LookForFalseOff(message, now, effects);
 
         if (ForExecutor(message) is { } input)
         {
@@ -74,6 +76,25 @@ public sealed class HostFencer(Instant started, Func<string?> fingerprint)
                 break;
             case StallCheck:
                 _stalls.Stop();
+                break;
+        }
+    }
+
+    private void LookForFalseOff(FenceMessage message, Instant now, List<FenceEffect> effects)
+    {
+        switch (message is WatchedPowerRead watched ? watched.Read : message)
+        {
+            case FenceTarget:
+                _falseOffs.NotePlugs(fingerprint());
+                break;
+            case TargetSeen seen:
+                _falseOffs.NotePeer(seen.View, effects);
+                break;
+            case PowerRead read:
+                _falseOffs.NoteReading(read.Level, read.Reading.Power, read.Asked, now, Timers);
+                break;
+            case ProtectionChecked { Protection: var check } when check.Fingerprint == fingerprint():
+                foreach (var (level, power) in check.Readings) _falseOffs.NoteReading(level, power, check.At, now, Timers);
                 break;
         }
     }

@@ -23,6 +23,9 @@ internal sealed class PowerCommandLog
 
     public int Count { get; private set; }
 
+    /// <summary>Whether a command has been sent to the present level.</summary>
+    public bool HasLevelBegun { get; private set; }
+
     public bool AreAllAnswered { get; private set; } = true;
 
     public bool IsLastUnanswered { get; private set; }
@@ -55,8 +58,11 @@ internal sealed class PowerCommandLog
         _awaitsEffect = false;
     }
 
+    public void BeginLevel() => HasLevelBegun = false;
+
     public void Begin(Instant now)
     {
+        HasLevelBegun = true;
         IsInFlight = true;
         LastBegan = now;
         Count++;

@@ -47,7 +47,9 @@ internal sealed class ProtectionSchedule(Func<string?> fingerprint)
     {
         var mustRepeat = _check.End();
         _hasLastCheckPassed = protection.Ready;
-        var interval = protection.Ready ? timers.ProtectionCheck : timers.RetryMost;
+        // An "off" for a host that is heard is either one wrong reading or a wrong level, which the next check shows.
+        var isInDoubt = _isHostHeard && protection.Readings.ContainsValue(Power.Off);
+        var interval = protection.Ready && !isInDoubt ? timers.ProtectionCheck : timers.RetryMost;
         effects.Add(new ScheduleProtectionCheck(mustRepeat ? TimeSpan.Zero : interval));
     }
 

@@ -99,7 +99,7 @@ public sealed record WatchdogDrillEnded(MemberName Host, WatchdogDrillOutcome Ou
     }
 }
 
-/// <summary>Another driver is behind the device that was drilled.</summary>
+/// <summary>Another driver or machine is behind the device that was drilled.</summary>
 [Since("0.3.0")]
 public sealed record WatchdogDrillVoided(MemberName Host) : Event
 {

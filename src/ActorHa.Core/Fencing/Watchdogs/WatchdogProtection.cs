@@ -52,7 +52,7 @@ public static class WatchdogProtection
             return "its watchdog is softdog, which cannot reset a hung kernel";
         if (config is not null && !IsConfigured(s, host, timer))
             return $"its watchdog's device or timeout has changed since the drill ({DrillCommand(host)})";
-        var isSameMachine = h.Macs.Length == timer.Macs.Length && h.Macs.All(timer.Macs.Contains);
+        var isSameMachine = Machine.Of(h).IsSameAs(new(timer.Macs));
         return isSameMachine ? null : $"its machine has changed since the drill ({DrillCommand(host)})";
     }
 

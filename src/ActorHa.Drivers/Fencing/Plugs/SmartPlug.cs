@@ -85,7 +85,7 @@ public abstract class SmartPlug : HttpFenceDevice
             return new(false, $"{Name}: it reports no power: if it has no meter, set metering = no", roundTrip);
         // A meter that always says 0 proves nothing. This is also how a host looks that was shut down.
         if (IsMetering && Math.Abs(status.Watts ?? 0) < MinWattsWhenOn)
-            return new(false, $"{reading.Detail}, too little for a running host", roundTrip) { Shown = Power.Off };
+            return new(false, $"{reading.Detail}, too little for a running host", roundTrip) { Shown = Power.NoLoad };
         return new(true, reading.Detail, roundTrip) { Shown = Power.On };
     }
 

@@ -1,0 +1,61 @@
+namespace ActorHa.Core;
+
+/// <summary>Records what a fence device has shown before ActorHa cut a host's power, so that any member can give that power back.</summary>
+internal static class PowerCutRules
+{
+    /// <summary>Whether the policy undoes a power-off that has this reason.</summary>
+    public static bool IsToBeUndone(ClusterState s, FenceReason reason) =>
+        s.Config.Policies.PowerOnAfterFence == PowerOnPolicy.Restore && !reason.IsByPerson();
+
+    /// <summary>The events with which this member authorises itself to power a host off, for a reason that is no person's order.</summary>
+    public static Event[] Authorise(ClusterState s, View v, MemberName host, Epoch request)
+    {
+        var h = s.Host(host);
+        var switching = new FenceSwitching(request, host, v.Self, v.Run);
+        var reason = h.Request?.Reason ?? FenceReason.SilentHost;
+        if (h.OpenCut is not null || !IsToBeUndone(s, reason)) return [switching];
+
+        var found = new PowerFound(request, host, BeforeFirstCommand(h, v.Peer(host)));
+        return s.AllRead(found) ? [switching, found] : [switching];
+    }
+
+    /// <summary>The rule: records a later finding that changes whether the power is given back. It comes before the proof.</summary>
+    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    {
+        foreach (var (host, h) in s.Derived.Others(v.Self))
+        {
+            if (h.OpenCut is not { Found: not Power.On } cut) continue;
+
+            var isSeenOn = cut.Found == Power.Off && v.Peer(host).Power.IsSupplied();
+            var found = isSeenOn ? Power.On : FoundByFencer(v, host, h.Request!);
+            var isNews = found != Power.Unknown && found != cut.Found;
+            if (!isNews) continue;
+
+            var because = found == Power.On
+                ? $"the fence device has shown {host} with power, so it gets that back after its fence"
+                : $"the fence device has shown {host} without power before its fence, so it stays off";
+            return Decision.Record("power-found", because, new PowerFound(cut.Request, host, found));
+        }
+        return null;
+    }
+
+    /// <summary>The device's proof. While a member is older than 0.7.0, it also has to carry what its executor has found.</summary>
+    public static Proof WithFinding(ClusterState s, MemberName host, Proof proof, FencerReport report)
+    {
+        var h = s.Host(host);
+        var isUnrecorded = h.OpenCut is null && IsToBeUndone(s, h.Request!.Reason);
+        return isUnrecorded && report.Found == Power.On ? proof with { WasRunning = true } : proof;
+    }
+
+    private static Power BeforeFirstCommand(HostState h, PeerView peer)
+    {
+        if (peer.Power.IsSupplied() || peer.IsHeard) return Power.On;
+
+        // A command of an earlier request may have hit this boot.
+        if (h.Cut is not null) return Power.On;
+        return peer.Power == Power.Off && h.Request?.EverSwitched != true ? Power.Off : Power.Unknown;
+    }
+
+    private static Power FoundByFencer(View v, MemberName host, FenceRequest request) =>
+        v.Fencers.GetValueOrDefault(host) is { } report && report.Switch == request.SwitchIndex ? report.Found : Power.Unknown;
+}
