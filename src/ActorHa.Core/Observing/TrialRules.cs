@@ -35,6 +35,7 @@ internal static class TrialRules
         FenceRequested e => [new WouldRequestFence(e.Host, e.Incarnation, e.Asker)],
         FenceWithdrawn e => [new WouldWithdrawFence(e.Request, e.Host, e.By, e.ByAnswer)],
         FenceSwitching e => [new OutageBegan(e.Host, SilenceOf(v, e.Host), ""), new WouldPowerOff(e.Host, FailoverOf(s, v, e.Host))],
+        PowerFound => [],
         // The others follow a power-off, with which a trial request ends.
         _ => throw new InvariantException($"observe mode has nothing that stands for {real.GetType().Name}"),
     };
