@@ -37,6 +37,7 @@ public static class ClusterDecider
         (MemberRules.NotJoined, Modes.Protected),
         (TrialRules.Step, Modes.Observing),
         (FenceRules.Switch, Modes.Protected),
+        (WatchdogDisputes.End, Modes.Normal | Modes.Stopped),
         (FenceRules.Progress, Modes.Protected),
         (FenceRules.Stall, Modes.Normal),
         (FenceRules.Request, Modes.Normal | Modes.Maintenance),
@@ -133,7 +134,8 @@ public static class ClusterDecider
         foreach (var (host, h) in s.Derived.Configured.OrderBy(other => other.Host != v.Self))
         {
             if (h is not { Watchdog: { } armed, IsLiving: true }) continue;
-            return $"and the watchdog of {host} resets it with its VMs after {Spans.Of(armed.FeedFor + armed.Timeout)} without a majority";
+            var reset = $"resets it with its VMs after {Spans.Of(armed.FeedFor + armed.Timeout)} without a majority";
+            return $"and the watchdog of {host} {reset}{(armed.OtherHosts.IsEmpty ? "" : ", unless all hosts hear each other")}";
         }
         var suspended = string.Join(", ", DataWarnings.Suspended(v));
         return suspended.Length == 0 ? "running VMs keep running" : $"and DRBD has suspended the writes of {suspended}";

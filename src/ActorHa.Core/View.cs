@@ -154,6 +154,9 @@ public sealed record View
     /// <summary>When entries were learned by this process, by index.</summary>
     public LearnedAt Learned { get; init; } = LearnedAt.Nothing;
 
+    /// <summary>From when this member's heartbeats have named each entry, or a later one. That is a moment after it was learned.</summary>
+    public LearnedAt Published { get; init; } = LearnedAt.Nothing;
+
     /// <summary>
     /// For each host, the entry that ended the newest request against it in any way, among those that this process has read.
     /// </summary>
@@ -161,6 +164,9 @@ public sealed record View
 
     /// <summary>The watchdog thread's report.</summary>
     public WatchdogReport Watchdog { get; init; } = WatchdogReport.Closed;
+
+    /// <summary>Until when the previous agent of this boot was permitted to feed the armed watchdog; null = it was not.</summary>
+    public Instant? InheritedFeedUntil { get; init; }
 
     /// <summary>Members whose name another machine also uses, and when that was last noticed.</summary>
     public ImmutableSortedDictionary<MemberName, Instant> Namesakes { get; init; } = ImmutableSortedDictionary<MemberName, Instant>.Empty;

@@ -41,13 +41,19 @@ public sealed class WhatActorsAreToldTests
     }
 
     [Fact]
-    public void A_heartbeats_echo_counts_for_this_boot_only()
+    public void An_echo_counts_from_when_this_agent_sent_the_heartbeat()
     {
         var beat = new Beat { Boot = WireIds.Of(BootOf(A)), Sequence = 9, DecisionLoopAgeMs = 30, ConfigNumber = 2, JournalPosition = 77 };
         beat.TryAddSighting(new Sighting(WireName.Of(B), 5, I(1), 3, 20));
-        var heard = BeatHeard.Of(beat, At(10), WireName.Of(B), boot: 5);
-        Assert.Equal(new BeatHeard(BootKeys.Of(BootOf(A)), 9, Sec(0.03), false, 2, At(10), At(9.98), 77), heard);
-        Assert.Null(BeatHeard.Of(beat, At(10), WireName.Of(B), boot: 6).HeardUsAt);
-        Assert.Null(BeatHeard.Of(beat, At(10), WireName.Of(W), boot: 5).HeardUsAt);
+        var sent = new SentBeats();
+        Assert.Null(BeatHeard.Of(beat, At(10), WireName.Of(B), boot: 5, sent).HeardUsAt);
+        sent.Note(3, At(4));
+        var heard = BeatHeard.Of(beat, At(10), WireName.Of(B), boot: 5, sent);
+        Assert.Equal(new BeatHeard(BootKeys.Of(BootOf(A)), 9, Sec(0.03), false, 2, At(10), At(4), 77), heard);
+        Assert.Null(BeatHeard.Of(beat, At(10), WireName.Of(B), boot: 6, sent).HeardUsAt);
+        Assert.Null(BeatHeard.Of(beat, At(10), WireName.Of(W), boot: 5, sent).HeardUsAt);
+
+        foreach (var sequence in Enumerable.Range(4, 1000)) sent.Note(sequence, At(9));
+        Assert.Null(BeatHeard.Of(beat, At(10), WireName.Of(B), boot: 5, sent).HeardUsAt);
     }
 }

@@ -9,7 +9,7 @@ public interface IHeartbeatSource
 {
     /// <summary>
     /// Fills in the incarnation, health, decision loop's age, configuration number and journal index. It is called on the sending thread
-    /// before each heartbeat, and must not lock, wait or allocate. The thread sets all other fields.
+    /// before each heartbeat, and must not lock, wait or allocate. The sequence and the sightings are set already.
     /// </summary>
     void Fill(ref Beat beat);
 }

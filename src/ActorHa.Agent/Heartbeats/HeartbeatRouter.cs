@@ -11,6 +11,7 @@ public sealed class HeartbeatRouter(
 {
     private readonly WireName _self = WireName.Of(self);
     private readonly ulong _boot = WireIds.PrefixOf(boot);
+    private readonly SentBeats _sent = new();
     private volatile Route[] _routes = [];
     private uint _stallTimeoutMs = WireIds.Milliseconds(new Timers().MindTimeout);
     private long _lastRunTicks;
@@ -32,6 +33,7 @@ public sealed class HeartbeatRouter(
     /// <inheritdoc/>
     public void Fill(ref Beat beat)
     {
+        _sent.Note(beat.Sequence, clock.Now);
         beat.DecisionLoopAgeMs = WireIds.Milliseconds(DecisionLoopAge);
         if (readModel.Now is { } now) beat.Say(now.State, now.View, now.Newest);
         else beat.SayNothingYet();
@@ -56,7 +58,7 @@ public sealed class HeartbeatRouter(
     private void RouteHeartbeat(Route route, in Beat beat, Instant receivedAt)
     {
         route.Newest.Heard(beat, Volatile.Read(ref _stallTimeoutMs));
-        route.Watcher.Tell(BeatHeard.Of(beat, receivedAt, _self, _boot));
+        route.Watcher.Tell(BeatHeard.Of(beat, receivedAt, _self, _boot, _sent));
     }
 
     /// <summary>A heartbeat also says when its sender last heard each other member. That is a sign of life of those members.</summary>

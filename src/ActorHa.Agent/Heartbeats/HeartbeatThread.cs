@@ -196,16 +196,18 @@ public sealed class HeartbeatThread : IDisposable
         Interlocked.Increment(ref _sent);
     }
 
+    // A peer feeds its watchdog on an echo that comes with its own journal position, so the position must be the newer of the two.
     // The sender's identity is set last, so that the source cannot change it.
     private void Fill(ref Beat beat, in Beat first)
     {
         var sequence = beat.Sequence + 1;
+        beat.Sequence = sequence;
+        AddSightings(ref beat);
         _source.Fill(ref beat);
         beat.Sender = first.Sender;
         beat.Boot = first.Boot;
         beat.AgentRun = first.AgentRun;
         beat.Sequence = sequence;
-        AddSightings(ref beat);
     }
 
     private void AddSightings(ref Beat beat)

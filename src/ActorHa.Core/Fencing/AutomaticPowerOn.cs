@@ -42,7 +42,7 @@ internal static class AutomaticPowerOn
         return hasTriedLaterLevel || v.Peer(host).Power != Power.Unknown;
     }
 
-    /// <summary>A host that was shut down stays off until every other host has booted anew. A join needs a quorum, a boot does not.</summary>
+    /// <summary>A host that was shut down stays off until every other host has booted anew. Without a quorum, none has joined.</summary>
     public static bool AwaitsRestartOfSite(ClusterState s, View v, HostState h)
     {
         if (h.Cut?.BootsAtShutdown is not { } boots) return false;

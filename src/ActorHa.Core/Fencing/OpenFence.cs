@@ -89,18 +89,26 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
             return v.SinceLearned(request.Challenged) < Challenge
                 ? Waits($"{host} is asked again whether it is alive (request {request.Number}): not powered off yet")
                 : null;
-        // A member that has heard the host since its dispute may challenge it at once. Any other may be missing its heartbeats, and waits.
-        if (v.HasSignOf(_peer, since: h.Spoke) || v.SinceLearned(h.Spoke) >= _timers.AgentGrace) return null;
+        if (HasListenedSinceDispute) return null;
         return Waits($"{v.Self} receives no heartbeats from {host}, which reports that it is alive: it is not asked again yet");
     }
 
     /// <summary>The next step when nothing prevents it: the power-off, or first a new challenge.</summary>
     public Decision Next() => HasSpoken && _phase == FencePhase.Disputed
-        ? Decision.Record(
-            "challenge",
-            $"{host} reported that it is alive, but is {LostHosts.Say(_peer.Verdict)} again: challenged again (request {request.Number})",
-            new FenceChallenged(request.Number, host)).On(_peer.Evidence)
+        ? NewChallenge()
         : Decision.Record("switch", WhySwitched, PowerCutRules.Authorise(s, v, host, request.Number)).On(_peer.Evidence);
+
+    /// <summary>Whether a host that has disputed the request seems to have failed again.</summary>
+    public bool MayBeChallengedAgain => IsGone && WhyStale() is null && HasListenedSinceDispute;
+
+    /// <summary>The entry that ends a dispute.</summary>
+    public Decision NewChallenge() => Decision.Record(
+        "challenge",
+        $"{host} reported that it is alive, but is {LostHosts.Say(_peer.Verdict)} again: challenged again (request {request.Number})",
+        new FenceChallenged(request.Number, host)).On(_peer.Evidence);
+
+    /// <summary>A member that has heard the host since its dispute may challenge it at once. Any other may miss its heartbeats.</summary>
+    private bool HasListenedSinceDispute => v.HasSignOf(_peer, since: h.Spoke) || v.SinceLearned(h.Spoke) >= _timers.AgentGrace;
 
     private string WhySwitched => _phase switch
     {

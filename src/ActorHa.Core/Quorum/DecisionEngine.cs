@@ -89,6 +89,7 @@ public sealed class DecisionEngine
         var effects = _context.BeginRun(now);
         message = InputSanitizer.Plain(message);
         NoteStall(now, waited);
+        NotePublished(now);
 
         // A newer sign of life alone changes nothing that time would not, so it is stored and left for the next run.
         var canWait = IsOnlyNewerSignOfLife(message) && now < NextTurn;
@@ -101,7 +102,7 @@ public sealed class DecisionEngine
         DecideAndOrder();
 
         // Nothing is known before the journal is read. A watchdog that an earlier agent left running keeps running.
-        if (_reader.IsLoaded && View.IsHost) _watchdog.Publish(_journal.State, _appender.PendingEntry);
+        if (_reader.IsLoaded && View.IsHost) OrderWatchdog();
         _lastRun = now;
         return effects;
     }
@@ -125,6 +126,19 @@ public sealed class DecisionEngine
 
         // Heartbeats that were sent during the stall may be lost.
         if (hasStalled && View.HearsSince is not null) View = View with { HearsSince = now };
+    }
+
+    /// <summary>The previous run has ended, so the heartbeats that are filled from now on have its journal position.</summary>
+    private void NotePublished(Instant now)
+    {
+        var published = View.Published.Add(_journal.State.Index, now);
+        if (!ReferenceEquals(published, View.Published)) View = View with { Published = published };
+    }
+
+    private void OrderWatchdog()
+    {
+        if (ReadOnly is null) _watchdog.NoteEchoes(_journal.State, _journal.Head);
+        _watchdog.Publish(_journal.State, _appender.PendingEntry);
     }
 
     private bool IsOnlyNewerSignOfLife(QuorumMessage message) =>

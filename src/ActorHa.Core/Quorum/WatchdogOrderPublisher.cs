@@ -1,11 +1,9 @@
 namespace ActorHa.Core;
 
-/// <summary>
-/// Tells the watchdog thread until when it may feed this host's watchdog. Only writes that a majority accepts extend that.
-/// </summary>
+/// <summary>Tells the watchdog thread until when it may feed this host's watchdog, as <see cref="WatchdogFeed"/> says.</summary>
 internal sealed class WatchdogOrderPublisher(DecisionContext context)
 {
-    private WatchdogFeed _feed = WatchdogFeed.Empty;
+    private WatchdogFeed _feed = WatchdogFeed.Empty with { Inherited = context.View.InheritedFeedUntil };
     private WatchdogOrder _published = WatchdogOrder.Nothing;
 
     public void OnProbeAccepted(QuorumProbeSettled probe, JournalHead readUpTo) => _feed = _feed.Pulsed(probe.Sent, probe.Head, readUpTo);
@@ -13,6 +11,8 @@ internal sealed class WatchdogOrderPublisher(DecisionContext context)
     public void OnAppendCommitted(Instant firstSent) => _feed = _feed.Appended(firstSent);
 
     public void OnEntryApplied(JournalHead head) => _feed = _feed.Folded(head);
+
+    public void NoteEchoes(ClusterState s, JournalHead head) => _feed = _feed.Echoed(s, context.View, head);
 
     public void OnReport(WatchdogReport report) => context.View = context.View with { Watchdog = _published.Believe(report) };
 
@@ -25,6 +25,8 @@ internal sealed class WatchdogOrderPublisher(DecisionContext context)
         var order = _feed.Order(s, context.View, pendingArming).After(_published);
         if (order == _published) return;
 
+        // The inherited deadline is that of one arming. The next one may have shorter times.
+        if (order.Mode != WatchdogMode.Feed) _feed = _feed with { Inherited = null };
         _published = order;
         OnReport(context.View.Watchdog);
         context.EmitFirst(new HoldWatchdog(order));

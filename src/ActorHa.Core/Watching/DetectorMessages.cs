@@ -15,7 +15,7 @@ public abstract record DetectorMessage;
 /// <param name="ConfigNumber">Configuration that it decides by.</param>
 /// <param name="At">Kernel's receive time on our clock.</param>
 /// <param name="HeardUsAt">
-/// When it received the heartbeat of ours that it echoes, on our clock; null when it echoes none of this boot.
+/// When we sent the heartbeat that it echoes; null when it echoes none of this agent.
 /// </param>
 /// <param name="JournalPosition">The newest journal entry that it has seen, see <see cref="JournalHead.Position"/>.</param>
 public sealed record BeatHeard(
@@ -28,9 +28,10 @@ public sealed record BeatHeard(
     /// <param name="at">When it came, on our clock.</param>
     /// <param name="self">This member. The heartbeat's sighting of it is the echo of our heartbeats.</param>
     /// <param name="boot">Key of our boot.</param>
-    public static BeatHeard Of(in Beat beat, Instant at, WireName self, ulong boot)
+    /// <param name="sent">Our own heartbeats.</param>
+    public static BeatHeard Of(in Beat beat, Instant at, WireName self, ulong boot, SentBeats sent)
     {
-        Instant? us = beat.TryFind(self, out var echo) && echo.BootPrefix == boot ? at - TimeSpan.FromMilliseconds(echo.AgeMs) : null;
+        var us = beat.TryFind(self, out var echo) && echo.BootPrefix == boot ? sent.At(echo.Sequence) : null;
         var age = TimeSpan.FromMilliseconds(beat.DecisionLoopAgeMs);
         return new(WireIds.PrefixOf(beat.Boot), beat.Sequence, age, beat.IsWell, beat.ConfigNumber, at, us, beat.JournalPosition);
     }

@@ -96,7 +96,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         // Only an echo from the newest joined boot counts. One from a later boot would make a correct "off" for the joined one look like a
         // device error. An echo from a stalled agent counts, because its host has power.
         var hasJoined = _isHost && _signs.Boot != 0;
-        if (!hasJoined || beat.Boot == _signs.Boot) _signs.AddEcho(beat.HeardUsAt);
+        if (!hasJoined || beat.Boot == _signs.Boot) _signs.AddEcho(beat.HeardUsAt, beat.JournalPosition);
 
         // The heartbeat thread must not hide a stalled agent.
         if (IsStalled(beat)) return;
@@ -201,6 +201,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
             EverHeard = _signs.HeardAt is not null,
             HeardAt = _signs.HeardAt,
             HearsUs = _signs.HeardUsAt,
+            EchoPosition = _signs.EchoPosition,
             AnsweredAt = _answeredAt,
             ReachedAt = _reachedAt,
             // While the peer boots, another member may hear it a moment before we do.

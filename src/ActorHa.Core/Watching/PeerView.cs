@@ -43,8 +43,11 @@ public sealed record PeerView
     /// <summary>Its newest heartbeat, received by this member or directly by another.</summary>
     public Instant? HeardAt { get; init; }
 
-    /// <summary>When it last received a heartbeat of this member, according to its echo.</summary>
+    /// <summary>When this member sent the newest heartbeat that the peer has echoed. The peer was running at some later moment.</summary>
     public Instant? HearsUs { get; init; }
+
+    /// <summary>The peer's journal position at that later moment.</summary>
+    public long EchoPosition { get; init; }
 
     /// <summary>
     /// When the last probe was sent that another of its processes answered. The host was then running, even if its agent was not.
@@ -84,6 +87,7 @@ public sealed record PeerView
         && IsPowerOld == other.IsPowerOld
         && ConfigNumber == other.ConfigNumber
         && JournalPosition == other.JournalPosition
+        && EchoPosition == other.EchoPosition
         && Boot == other.Boot
         && BootLearnedAt == other.BootLearnedAt
         && ReachedAt == other.ReachedAt

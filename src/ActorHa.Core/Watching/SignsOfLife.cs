@@ -15,8 +15,11 @@ internal sealed class SignsOfLife(Instant started)
 
     public Instant? HeardAt { get; private set; }
 
-    /// <summary>When the peer last received a heartbeat of ours, according to its echo.</summary>
+    /// <summary>When we sent the newest heartbeat that the peer has echoed.</summary>
     public Instant? HeardUsAt { get; private set; }
+
+    /// <summary>The journal position that came with that echo.</summary>
+    public long EchoPosition { get; private set; }
 
     /// <summary>The join counts as a sign of life, because earlier queries were about the previous boot.</summary>
     public Instant Last => HeardAt ?? BootLearnedAt;
@@ -48,8 +51,11 @@ internal sealed class SignsOfLife(Instant started)
         return true;
     }
 
-    public void AddEcho(Instant? heardUsAt)
+    public void AddEcho(Instant? heardUsAt, long position)
     {
-        if (heardUsAt is { } at && at.IsNewerThan(HeardUsAt)) HeardUsAt = at;
+        if (heardUsAt is not { } at || !at.IsNewerThan(HeardUsAt)) return;
+
+        HeardUsAt = at;
+        EchoPosition = position;
     }
 }

@@ -28,6 +28,22 @@ public class HeartbeatThreadTests
         Assert.True(a.Heart.Counters is { Sent: > 0, Heard: > 0, SendFailures: 0 });
     }
 
+    [Fact]
+    public async Task The_journal_position_is_read_after_the_sightings()
+    {
+        using Member a = new("applejack") { EchoesInPosition = true }, b = new("rainbowdash");
+        var (echoes, laterSightings) = (0, 0);
+        b.OnHeard = _ =>
+        {
+            if (b.Told(a, b) is not { } echo) return;
+            if (b.LastOf(a)!.Value.Beat.JournalPosition != echo.Sequence) Interlocked.Increment(ref laterSightings);
+            Interlocked.Increment(ref echoes);
+        };
+        Member.Connect(a, b);
+        await Eventually.True(() => Volatile.Read(ref echoes) >= 20, "twenty echoes");
+        Assert.Equal(0, Volatile.Read(ref laterSightings));
+    }
+
     /// <summary>Two members share a key and the third has another. Each names the peers whose heartbeats it refuses.</summary>
     [Fact]
     public async Task A_heartbeat_key_that_differs_is_named_as_such()

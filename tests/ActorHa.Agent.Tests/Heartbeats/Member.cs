@@ -33,6 +33,10 @@ internal sealed class Member : IHeartbeatSource, IHeartbeatSink, IDisposable
     public int Fills { get; private set; }
     public long LastFillAllocated { get; private set; }
     public int FillsThatFollowedAllocations { get; private set; }
+
+    /// <summary>Its position names the sighting that the heartbeat had when the position was read.</summary>
+    public bool EchoesInPosition { get; set; }
+
     public Exception? FailWith { get; set; }
     public Action<Instant>? OnHeard { get; set; }
     public BlockingCollection<BeatRefusal> Refusals { get; } = [];
@@ -53,6 +57,7 @@ internal sealed class Member : IHeartbeatSource, IHeartbeatSink, IDisposable
         beat.Health = BeatHealth.HypervisorOk;
         beat.DecisionLoopAgeMs = 7;
         beat.JournalPosition = 11;
+        if (EchoesInPosition && beat.Sightings is [var sighting]) beat.JournalPosition = sighting.Sequence;
     }
 
     public void Heard(in Beat beat, Instant receivedAt)

@@ -12,7 +12,8 @@ public sealed partial class WatchdogRuleTests
     /// <summary>(6 s + 3 × 10 s) + 1 %.</summary>
     private const double Wait = 36.36;
 
-    private static WatchdogArmed Arms(MemberName host, int life = 1) => new(host, I(life), Sec(10), Sec(6), "iTCO_wdt, 10 s");
+    private static WatchdogArmed Arms(MemberName host, int life = 1) =>
+        new(host, I(life), Sec(10), Sec(6), "iTCO_wdt, 10 s") { OtherHosts = [host == A ? B : A] };
 
     private static WatchdogSuspended IsLast(MemberName host) => new(host, I(1), "no other host could take its VMs");
 
@@ -39,7 +40,8 @@ public sealed partial class WatchdogRuleTests
     public void An_append_that_is_sent_again_gives_the_right_to_feed_from_its_first_sending()
     {
         var line = new JournalLine().Add(B, Configures(b => b.Hosts[A] = b.Hosts[A] with { Watchdog = Dog }));
-        foreach (var e in new Event[] { Joins(A), Admits(A), new AgentStarted(A, RunOf(A), "1"), Arms(A) }) line.Add(B, e);
+        var armed = Arms(A) with { OtherHosts = [] };
+        foreach (var e in new Event[] { Joins(A), Admits(A), new AgentStarted(A, RunOf(A), "1"), armed }) line.Add(B, e);
         var bench = new EngineBench(line, A).Quorate().Reads();
         if (bench.Sent is not null) bench.Commits();
         bench.Hear(new CommandReceived(1, new WantVm(Mail, false, "operator")), 3);
@@ -69,7 +71,8 @@ public sealed partial class WatchdogRuleTests
         free.Decides().ThenNothing("rainbowdash takes and starts no VM yet: the watchdog of rainbowdash is not armed");
         free.Sees(v => v with { Watchdog = new(WatchdogCondition.Failed, default, "there is no /dev/watchdog0") })
             .Decides().ThenNothing("rainbowdash cannot be fenced by its watchdog: there is no /dev/watchdog0");
-        free.Sees(v => v with { Watchdog = Live }).AndMine(Arms(B)).Decides().ThenRecords<VmAssigned>().ThenRecords<VmStarting>();
+        free.Sees(v => v with { Watchdog = Live }).AndMine(Arms(B) with { OtherHosts = [] })
+            .Decides().ThenRecords<VmAssigned>().ThenRecords<VmStarting>();
         free.Sees(v => v with { Watchdog = WatchdogReport.Closed }).Decides().ThenNothing("the watchdog of rainbowdash is not fed");
     }
 
@@ -219,7 +222,7 @@ public sealed partial class WatchdogRuleTests
     [Fact]
     public void A_reason_that_makes_its_promise_late_or_worthless_is_an_alarm()
     {
-        var twice = WithDogs().And(new WatchdogArmed(A, I(1), Sec(20), Sec(6), "")).As(A)
+        var twice = WithDogs().And(new WatchdogArmed(A, I(1), Sec(20), Sec(6), "") { OtherHosts = [B] }).As(A)
             .Sees(v => v with { Watchdog = Live with { Timeout = Sec(20), Set = Sec(10), StopsAtReboot = true } });
         twice.Decides().ThenSays("its VMs fail over after 67 s, later than takeover-within = 60 s", alarm: true)
             .ThenSays("watchdog.stop_on_reboot=0", alarm: true);

@@ -53,6 +53,7 @@ internal sealed class Case
         var before = State;
         State = State.Evolve(events, State.Index + 1);
         View = View.Learn(before, State, View.Now);
+        View = View with { Published = View.Learned };
         return this;
     }
 

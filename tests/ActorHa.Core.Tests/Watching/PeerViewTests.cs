@@ -18,6 +18,7 @@ public sealed class PeerViewTests
         ConfigNumber = 3,
         AnsweredAt = new Instant(4),
         JournalPosition = 5,
+        EchoPosition = 5,
         Boot = 6,
         BootLearnedAt = new Instant(7),
         ReachedAt = new Instant(8),

@@ -24,7 +24,7 @@ public enum Aftermath
     /// <summary>All members but one host are lost, and operators use the commands for that.</summary>
     LastHost,
 
-    /// <summary>The first fence level reports "off" for running hosts. It must be disarmed, so that a short silence moves no guest.</summary>
+    /// <summary>The first fence level reports "off" for running hosts. It must be disarmed before a silence moves a guest.</summary>
     FalseOff,
 }
 

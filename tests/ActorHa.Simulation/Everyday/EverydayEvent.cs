@@ -10,13 +10,13 @@ namespace ActorHa.Simulation.Everyday;
 public sealed record EverydayEvent(string Group, string Name, Action<SiteControls> Play)
 {
     /// <summary>The row of the events in which only etcd has a fault.</summary>
-    internal const string EtcdTrouble = "etcd is slow or down on both hosts";
+    private const string EtcdTrouble = "etcd is slow or down on both hosts";
 
     /// <summary>The row of the drops that end just after <c>suspect-after</c>.</summary>
-    internal const string MediumDrop = "a link drops for 11 to 29 s";
+    private const string MediumDrop = "a link drops for 11 to 29 s";
 
     /// <summary>The row of the longer drops.</summary>
-    internal const string LongDrop = "a link drops for 30 s";
+    private const string LongDrop = "a link drops for 30 s";
 
     // The times that the manual states, in seconds. They are not read from the product, so that a changed timer fails the table.
     private const int SuspectAfter = 10;

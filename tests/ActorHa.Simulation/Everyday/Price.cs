@@ -68,18 +68,6 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
             "After a power failure, the first host listens 60 s (`startup-grace`) for the other, which may have "
             + "[gone on alone](safety.md#the-last-host). Without that wait, guests could run twice.",
             (c, harm) => MayPay(c, Prices.BootWait) && IsOfTheBootWait(c, harm)),
-
-        // A known fault, and no accepted price. No event names it, so deleting this entry is enough when the fault is fixed.
-        new(
-            "wrong reset",
-            "A known fault. A watchdog resets a healthy host if etcd is slow or down on both hosts, or if the host returns from a drop "
-            + "of over 10 s during which its BMC was unreachable too.",
-            (c, harm) => IsOfOneReset(c, harm) && c.Event.Group switch
-            {
-                EverydayEvent.EtcdTrouble => true,
-                EverydayEvent.MediumDrop or EverydayEvent.LongDrop => c.Site.BmcSharesPort,
-                _ => false,
-            }),
     ];
 
     /// <summary>The first that explains a worse result; null = none.</summary>

@@ -17,6 +17,10 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     private static readonly TimeSpan LookToAct = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(10);
     private WatchdogOrder _order = WatchdogOrder.Nothing;
+
+    /// <summary>The agent's file in the runtime folder, which lasts until the host boots.</summary>
+    private WatchdogOrder? _stored;
+
     private WatchdogReport _said = WatchdogReport.Closed;
     private Instant? _due;
     private TimeSpan _timeout;
@@ -60,13 +64,16 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     internal void Obey(WatchdogOrder order)
     {
         _order = order;
+        _stored = order.Mode == WatchdogMode.Feed ? order with { Releases = 0 } : null;
         if (order.Config is not null) StartThread();
     }
 
-    /// <summary>An agent starts.</summary>
-    internal void Begin()
+    /// <summary>An agent starts. Returns until when it may feed by its predecessor's permission.</summary>
+    internal Instant? Begin()
     {
-        if (IsIdle) StartThread();
+        _order = _stored ?? _order;
+        if (IsIdle || _stored is not null) StartThread();
+        return _stored?.Until;
     }
 
     /// <summary>The agent is gone: the kernel closes the device without the magic letter, and feeds once more (watchdog_release).</summary>
@@ -80,7 +87,7 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     public void Forget(bool running = true) => (_order, _due) = (WatchdogOrder.Nothing, running ? _due : null);
 
     /// <summary>Without power nothing counts.</summary>
-    internal void PowerLost() => (_due, _open, _leftAsleep) = (null, false, null);
+    internal void PowerLost() => (_due, _open, _leftAsleep, _stored) = (null, false, null, null);
 
     /// <summary>The host is suspended, and the timer with it.</summary>
     internal void Sleep() => (_leftAsleep, _due) = (_leftAsleep ?? _due - world.Time.Now, null);

@@ -199,7 +199,7 @@ public sealed partial class SimMember : ILetterBox
         Life++;
         _runs++;
         AgentVersion = InstalledVersion;
-        Watchdog.Begin();
+        var inheritedFeedUntil = Watchdog.Begin();
         (Turned, Began, IsFirst, _firstOf) = (null, _world.Time.Now, _firstOf != Machine.Boot, Machine.Boot);
         Mind = new DecisionEngine(new View
         {
@@ -212,6 +212,7 @@ public sealed partial class SimMember : ILetterBox
             CanSleep = _world.CanSleep.Contains(Name) ? "sleep targets are not masked" : "",
             DisksOf = (_, config) => _world.Storage.DisksOf(config.Definition),
             CanMigrate = IsHost && _world.Operations,
+            InheritedFeedUntil = inheritedFeedUntil,
             Keys = Secrets,
             OtherAuthority = OtherAuthority,
             Growth = _world.CheckpointEvery is { } entries ? new() { MaxEntries = entries } : new(),

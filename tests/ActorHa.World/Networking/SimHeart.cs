@@ -18,6 +18,7 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
     private WatchBox[] _watches = [];
     private SimMember[] _peers = [];
     private long _sequence;
+    private SentBeats _sentBeats = new();
     private Beat _beat;
     private Datagram? _sent;
 
@@ -29,6 +30,7 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
         _heard = [.. _peers.Select(p => new Heard(WireName.Of(p.Name)))];
         _watches = [];
         _held.Clear();
+        _sentBeats = new();
         var boot = member.Machine.ClockRate == 1 ? member.Machine.PoweredAt : new Instant((long)(member.Machine.PoweredAt.Ticks * member.Machine.ClockRate));
         _sequence = Math.Max(1, (member.Machine.Now - boot).Ticks / TimeSpan.TicksPerMillisecond);
     }
@@ -76,6 +78,7 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
         _beat.Boot = member.Machine.WireBoot;
         _beat.AgentRun = (ulong)member.Life;
         _beat.Sequence = ++_sequence;
+        _sentBeats.Note(_sequence, now);
         _beat.DecisionLoopAgeMs = member.Turned is { } at ? WireIds.Milliseconds(now - at) : uint.MaxValue;
         _beat.Say(mind.State, mind.View, mind.Newest);
         _beat.ClearSightings();
@@ -123,7 +126,7 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
             if (world.Wire(watch.Peer) == beat.Sender)
             {
                 watch.Newest.Heard(beat, world.StuckMs);
-                member.Post(watch, BeatHeard.Of(beat, at, world.Wire(member), WireIds.PrefixOf(member.Machine.WireBoot)));
+                member.Post(watch, BeatHeard.Of(beat, at, world.Wire(member), WireIds.PrefixOf(member.Machine.WireBoot), _sentBeats));
             }
             else if (beat.TryFind(world.Wire(watch.Peer), out var seen) && (world.Cadence.Watch is not null || watch.Newest.IsNews(seen)))
                 member.Post(watch, new PeerSighted(_peers[peer].Name, seen.BootPrefix, seen.Sequence, at - TimeSpan.FromMilliseconds(seen.AgeMs)));

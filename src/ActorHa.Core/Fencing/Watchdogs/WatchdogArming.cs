@@ -90,9 +90,11 @@ internal static class WatchdogArming
                 : Disarm(s, v, $"maintenance is on: the watchdog of {v.Self} is disarmed", "maintenance");
 
         var terms = Terms(s, v, config);
-        var hasOtherTerms = terms.FeedFor != promise.FeedFor || terms.StaysOpen != promise.StaysOpen;
+        var hasOtherTerms = terms.FeedFor != promise.FeedFor
+            || terms.StaysOpen != promise.StaysOpen
+            || !terms.OtherHosts.SequenceEqual(promise.OtherHosts);
         if (hasOtherTerms && v.Watchdog.Condition == WatchdogCondition.Live)
-            return Disarm(s, v, $"the watchdog of {v.Self} is to be armed with other times", "other times");
+            return Disarm(s, v, $"the watchdog of {v.Self} is to be armed on other terms", "other terms");
         SayWhatIsOdd(v, config, promise, no);
         return null;
     }
@@ -102,6 +104,9 @@ internal static class WatchdogArming
         var feedFor = config.FeedTime(s.Config.Timers);
         var armed = new WatchdogArmed(v.Self, s.Host(v.Self).Joined, v.Watchdog.Timeout, feedFor, v.Watchdog.Detail);
         var shorter = armed with { StaysOpen = v.Watchdog.StaysOpen };
+        var joined = s.Derived.Others(v.Self).Where(other => other.State.Joined > Incarnation.None);
+        var echoed = shorter with { OtherHosts = [.. joined.Select(other => other.Host)] };
+        if (s.AllRead(echoed)) return echoed;
         return s.AllRead(shorter) ? shorter : armed;
     }
 

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace ActorHa.Core;
 
 /// <summary>The terms on which a host has armed its watchdog in its newest boot.</summary>
@@ -14,15 +16,33 @@ public sealed record ArmedWatchdog(Incarnation Incarnation, TimeSpan Timeout, Ti
     [Since("0.6.0")]
     public bool StaysOpen { get; init; }
 
+    /// <summary>
+    /// The only hosts that may give the proof. The host also feeds on their echoes, and while it disputes a request. Empty if a member was
+    /// older than 0.7.0: then any host may give the proof, and only writes permit feeding.
+    /// </summary>
+    [Since("0.7.0")]
+    public ImmutableArray<MemberName> OtherHosts { get; init; } = [];
+
     /// <summary>How long after a fence request the host counts as reset.</summary>
     public TimeSpan Wait() => WatchdogTiming.Wait(FeedFor, Timeout, StaysOpen);
+
+    /// <summary>Whether that host may give the proof.</summary>
+    internal bool MayBeProvenBy(MemberName host) => OtherHosts.IsEmpty || OtherHosts.Contains(host);
+
+    /// <summary>Whether the host has disputed its open request and was not challenged again, so that no time counts.</summary>
+    internal bool IsHeldByDispute(HostState host) =>
+        !OtherHosts.IsEmpty && host.Request is { } request && host.Spoke > Math.Max(request.Index, request.Challenged);
+
+    /// <summary>The entry from which the wait for this request counts.</summary>
+    internal long WaitBeginsAt(FenceRequest request) =>
+        Math.Max(Math.Max(request.Index, Index), OtherHosts.IsEmpty ? 0 : request.Challenged);
 }
 
 /// <summary>A boot that may run VMs with an unarmed watchdog, and the reason.</summary>
 public sealed record SuspendedWatchdog(Incarnation Incarnation, string Reason);
 
 /// <summary>
-/// The host's timer runs, and from now on is fed only after committed writes. Without this event,
+/// The host's timer runs, and from now on is fed only as <see cref="WatchdogFeed"/> permits. Without this event,
 /// the watchdog never proves that a boot has ended.
 /// </summary>
 public sealed record WatchdogArmed(MemberName Host, Incarnation Incarnation, TimeSpan Timeout, TimeSpan FeedFor, string Detail) : Event
@@ -31,10 +51,18 @@ public sealed record WatchdogArmed(MemberName Host, Incarnation Incarnation, Tim
     [Since("0.6.0")]
     public bool StaysOpen { get; init; }
 
+    /// <summary>See <see cref="ArmedWatchdog.OtherHosts"/>.</summary>
+    [Since("0.7.0")]
+    public ImmutableArray<MemberName> OtherHosts { get; init; } = [];
+
     /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).Joined != Incarnation || Incarnation == Incarnation.None
-        ? s
-        : s.With(Host, h => h with { Watchdog = new(Incarnation, Timeout, FeedFor, index) { StaysOpen = StaysOpen }, Suspended = null });
+    public override ClusterState Apply(ClusterState s, long index)
+    {
+        if (s.Host(Host).Joined != Incarnation || Incarnation == Incarnation.None) return s;
+
+        var armed = new ArmedWatchdog(Incarnation, Timeout, FeedFor, index) { StaysOpen = StaysOpen, OtherHosts = OtherHosts };
+        return s.With(Host, h => h with { Watchdog = armed, Suspended = null });
+    }
 }
 
 /// <summary>

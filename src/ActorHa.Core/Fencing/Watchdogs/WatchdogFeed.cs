@@ -101,14 +101,14 @@ public enum WatchdogCondition
 }
 
 /// <summary>
-/// When this host may feed its timer (docs/fencing.md): while less than <c>feed-for</c> has passed since the <b>start</b>
-/// of its last committed write on a state without a request against it.
+/// When this host may feed its timer (docs/fencing.md): until <c>feed-for</c> after a moment at which no other host can have been counting
+/// towards a proof, unless a request is open that it has not disputed.
 /// </summary>
 /// <remarks>
-/// A write counts if it was ordered no later than the last entry that this member has applied: its own append, or a quorum probe that saw
-/// exactly that head. If no request is open in that state, any future request comes after it, so the write began before that request was
-/// committed. A probe that saw a newer head counts only when the member has read that far, because an unread entry may be a request against
-/// it.
+/// The <b>start</b> of a write is such a moment if the write was ordered no later than the last entry that this member has applied: its own
+/// append, or a quorum probe that saw exactly that head. The others count from a request, or from the end of a dispute, and any such entry
+/// comes after that head. A probe that saw a newer head counts only when the member has read that far, because an unread entry may be a
+/// request against it. See <see cref="Echoed"/> for heartbeats.
 /// </remarks>
 public sealed record WatchdogFeed
 {
@@ -118,8 +118,11 @@ public sealed record WatchdogFeed
     private static readonly WatchdogOrder NoneConfigured =
         new(WatchdogMode.Release, null, TimeSpan.Zero, default, "no watchdog is configured");
 
-    /// <summary>Start of the last write that counts.</summary>
+    /// <summary>Start of the last write that counts, or of the last heartbeat that does.</summary>
     public Instant? LastWrite { get; init; }
+
+    /// <summary>See <see cref="View.InheritedFeedUntil"/>.</summary>
+    public Instant? Inherited { get; init; }
 
     private (Instant Sent, JournalHead Head)? Ahead { get; init; }
 
@@ -136,6 +139,25 @@ public sealed record WatchdogFeed
 
     /// <summary>The member has applied the journal up to this head.</summary>
     public WatchdogFeed Folded(JournalHead head) => Ahead is { } a && a.Head == head ? (this with { Ahead = null }).Wrote(a.Sent) : this;
+
+    /// <summary>
+    /// A heartbeat counts like a write once every host that may give the proof has echoed it with this member's own journal position.
+    /// Each of them had then read no further, and counts only from when it has published a later position.
+    /// </summary>
+    public WatchdogFeed Echoed(ClusterState s, View v, JournalHead head)
+    {
+        // Until its start is recorded, this agent may not have read its predecessor's last arming.
+        if (s.Agents.GetValueOrDefault(v.Self) != v.Run) return this;
+        if (s.Host(v.Self).Watchdog is not { OtherHosts: [_, ..] hosts }) return this;
+
+        var oldest = v.Now;
+        foreach (var host in hosts)
+        {
+            if (v.Peer(host) is not { HearsUs: { } sent } peer || peer.EchoPosition != head.Position) return this;
+            if (sent < oldest) oldest = sent;
+        }
+        return Wrote(oldest);
+    }
 
     /// <summary>What the thread is to do.</summary>
     /// <param name="s">The committed state.</param>
@@ -163,11 +185,19 @@ public sealed record WatchdogFeed
         }
         var timeout = promise?.Timeout ?? arming!.Timeout;
         if (!me.IsLiving) return new(WatchdogMode.Starve, config, timeout, default, "this boot is recorded as fenced");
-        if (me.Request is { } r) return new(WatchdogMode.Starve, config, timeout, default, $"request {r.Number} is open against this host");
-        return LastWrite is { } at
-            ? new(WatchdogMode.Feed, config, timeout, at + (promise?.FeedFor ?? arming!.FeedFor), "a committed write")
+        if (me.Request is { } r && !FeedsInDispute(me, r))
+            return new(WatchdogMode.Starve, config, timeout, default, $"request {r.Number} is open against this host");
+
+        var own = LastWrite + (promise?.FeedFor ?? arming!.FeedFor);
+        if (Inherited is { } inherited && !(own > inherited))
+            return new(WatchdogMode.Feed, config, timeout, inherited, "the previous agent's permission");
+        return own is { } until
+            ? new(WatchdogMode.Feed, config, timeout, until, "a committed write, or the other hosts' echoes")
             : new(WatchdogMode.Feed, config, timeout, default, "no write of this agent is committed yet");
     }
+
+    private static bool FeedsInDispute(HostState me, FenceRequest request) =>
+        request.Phase(me) == FencePhase.Disputed && me.Watchdog?.IsHeldByDispute(me) == true;
 
     private WatchdogFeed Wrote(Instant start) => start <= LastWrite ? this : this with { LastWrite = start };
 }

@@ -85,8 +85,12 @@ internal static class WatchdogRules
         if (s.Maintenance is not null)
             return Alarm(AlarmKind.Maintenance, $"{host}: its watchdog does not count as proof during maintenance");
         if (!s.Host(v.Self).IsFit) return Waits($"{v.Self} may not run VMs yet, or is being fenced, so it cannot declare {host} fenced");
+        if (!promise.MayBeProvenBy(v.Self))
+            return Waits($"{host} has armed its watchdog before {v.Self} joined: another host must wait for it");
+        if (promise.IsHeldByDispute(s.Host(host))) return Waits($"{host} has disputed request {r.Number}, and feeds its watchdog again");
+
         var wait = promise.Wait();
-        if (v.SinceLearned(Math.Max(r.Index, promise.Index)) < wait)
+        if (v.Now - v.Published.Of(promise.WaitBeginsAt(r), v.Now) < wait)
             return Waits($"{host} is reset by its watchdog within {wait.TotalSeconds:0.#} s of request {r.Number}: waiting");
         // The host must be completely silent by now. Otherwise its watchdog has not worked.
         return v.Peer(host).Verdict is Verdict.Silent or Verdict.PoweredOff ? null

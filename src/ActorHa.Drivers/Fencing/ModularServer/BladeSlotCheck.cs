@@ -48,7 +48,8 @@ internal sealed class BladeSlotCheck(
         if (Changed() is { } changed) return Not(changed);
         string[] notes = [.. said.Length > 0 ? new[] { said } : [], .. Notes()];
         var detail = string.Join("; ", [$"{reading.Detail}; slot {slot} has the host's network addresses", .. notes]);
-        return new ProtectionCheck(true, detail, roundTrip) { IdentifiesHost = true, Shown = reading.Power == Power.Off ? Power.Off : null };
+        Power? shown = reading.Power == Power.Off ? Power.Off : null;
+        return new ProtectionCheck(true, detail, roundTrip) { IdentifiesHost = true, Shown = shown };
     }
 
     /// <summary>
