@@ -4,4 +4,4 @@ using ActorHa.Drivers.Fencing.Watchdog;
 
 MemoryTrimmer.UseOneArena();
 var store = DescriptorStore.OfThisProcess();
-return await AgentProgram.RunAsync(args, (settings, logs) => ProductionDrivers.Build(settings, logs, store));
+return await AgentProgram.RunAsync(args, ProductionDrivers.Build, config => new LinuxWatchdog(config.Device) { Store = store });

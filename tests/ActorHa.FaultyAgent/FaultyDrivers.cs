@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using ActorHa.Agent.Composition;
 using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Drivers.Fencing.Watchdog;
 using ActorHa.Ports;
 using Microsoft.Extensions.Logging;
 
@@ -26,11 +27,14 @@ public static class FaultyDrivers
         {
             Journal = new CrashingJournal(real.Journal, wish),
             Hypervisor = real.Hypervisor is null ? null : new CrashingHypervisor(real.Hypervisor, wish),
-            MakeWatchdog = LabWatchdogDevice.Socket() is { } socket ? _ => new LabWatchdogDevice(socket) : real.MakeWatchdog,
             DecorateJob = new FailingJobs(settings.StateDir).Decorate,
             MakeDevice = (name, device, plug) => new CrashingFenceDevice(real.MakeDevice(name, device, plug), wish),
         };
     }
+
+    /// <summary>The lab's watchdog, or else the kernel's.</summary>
+    public static IWatchdogDevice MakeWatchdog(WatchdogConfig config) =>
+        LabWatchdogDevice.Socket() is { } socket ? new LabWatchdogDevice(socket) : new LinuxWatchdog(config.Device);
 }
 
 internal sealed class CrashingJournal(IJournalStore inner, CrashInjector wish) : IJournalStore

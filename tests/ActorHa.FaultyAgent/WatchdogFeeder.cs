@@ -17,7 +17,8 @@ internal static class WatchdogFeeder
     {
         var (began, live) = (Stopwatch.GetTimestamp(), new TaskCompletionSource<WatchdogReport>());
         var config = new WatchdogConfig("/dev/watchdog0", timeout, ForceSoftdog: true, NeedsNowayout: true);
-        using var thread = new WatchdogThread(c => new Announced(new LinuxWatchdog(c.Device)), Report, Now, NullLogger.Instance);
+        using var thread = new WatchdogThread(c => new Announced(new LinuxWatchdog(c.Device)), Now);
+        thread.Connect(Report, NullLogger.Instance);
         thread.Hold(new(WatchdogMode.Hold, config, timeout, default, "to be armed"));
         var promise = (await live.Task.WaitAsync(TimeSpan.FromMinutes(1))).Timeout;
         Console.WriteLine($"promise {promise.TotalMilliseconds:0}");

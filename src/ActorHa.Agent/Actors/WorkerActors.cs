@@ -34,7 +34,7 @@ public sealed class WorkerActors(
     HeartbeatThread heartbeats,
     Os.MonotonicClock clock,
     ChassisTraps traps,
-    ILoggerFactory logs) : IWorkerActors, IDisposable
+    ILoggerFactory logs) : IWorkerActors
 {
     private readonly Dictionary<MemberName, IActorRef> _watchers = [];
 
@@ -46,7 +46,6 @@ public sealed class WorkerActors(
     private ImmutableArray<MemberName> _peers = [];
     private IActorRef? _quorum;
     private IActorRef? _hostWatcher;
-    private WatchdogThread? _watchdog;
     private bool _wasObserving;
 
     /// <summary>The newest state, which the supervisors read from their own threads.</summary>
@@ -61,22 +60,17 @@ public sealed class WorkerActors(
     /// <summary>Gives <see cref="StartOrder.Reason"/>. It must not block.</summary>
     public Func<VmName, string> WhyStarted { get; init; } = _ => "";
 
+    /// <summary>The watchdog's thread, which runs already; null on a witness.</summary>
+    public WatchdogThread? Watchdog { get; init; }
+
     private IActorRef Quorum => _quorum ?? throw new InvalidOperationException("there is no decision loop yet");
 
-    /// <summary>Starts the watchdog's thread and the host watcher. The peers come from this member's own file.</summary>
-    public void Begin(
-        IActorRef quorum,
-        IEnumerable<MemberName> peers,
-        Func<WatchdogConfig, IWatchdogDevice>? makeWatchdog = null,
-        IdleWatchdogFile? idle = null)
+    /// <summary>Connects the watchdog's thread, and starts the host watcher. The peers come from this member's own file.</summary>
+    public void Begin(IActorRef quorum, IEnumerable<MemberName> peers)
     {
         _quorum = quorum;
         _peers = [.. peers];
-        if (makeWatchdog is not null)
-        {
-            var log = logs.CreateLogger("watchdog");
-            _watchdog = new WatchdogThread(makeWatchdog, report => quorum.Tell(new WatchdogReported(report)), () => clock.Now, log, idle);
-        }
+        Watchdog?.Connect(report => quorum.Tell(new WatchdogReported(report)), logs.CreateLogger("watchdog"));
         if (hypervisor is not null)
         {
             var log = logs.CreateLogger("host");
@@ -134,10 +128,7 @@ public sealed class WorkerActors(
     }
 
     /// <inheritdoc/>
-    public void OrderWatchdog(WatchdogOrder order) => _watchdog?.Hold(order);
-
-    /// <summary>Ends the watchdog's thread. To be called when the actors have ended.</summary>
-    public void Dispose() => _watchdog?.Dispose();
+    public void OrderWatchdog(WatchdogOrder order) => Watchdog?.Hold(order);
 
     /// <inheritdoc/>
     public void StampPlugs(MemberName host) => plugs.Stamp(host);

@@ -15,7 +15,6 @@ namespace ActorHa.Agent.Composition;
 /// <param name="MakeDevice">Makes fence devices.</param>
 /// <param name="StoreJobs">Background jobs that maintain the journal's store, by name.</param>
 /// <param name="Dispose">Disposes the drivers.</param>
-/// <param name="MakeWatchdog">Makes this host's watchdog; null on a witness.</param>
 public sealed record AgentDrivers(
     IJournalStore Journal,
     ISiteRegister Register,
@@ -24,8 +23,7 @@ public sealed record AgentDrivers(
     IHypervisor? Hypervisor,
     FenceDeviceFactory MakeDevice,
     IReadOnlyList<(string Name, BackgroundJob Job)> StoreJobs,
-    Func<ValueTask> Dispose,
-    Func<WatchdogConfig, IWatchdogDevice>? MakeWatchdog = null)
+    Func<ValueTask> Dispose)
 {
     /// <summary>The passwords that <see cref="MakeDevice"/> uses; null = those of the member's settings.</summary>
     public SecretStore? Secrets { get; init; }

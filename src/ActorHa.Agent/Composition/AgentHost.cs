@@ -9,6 +9,7 @@ using ActorHa.Agent.History;
 using ActorHa.Agent.Hooks;
 using ActorHa.Agent.Modules;
 using ActorHa.Agent.Notifications;
+using ActorHa.Agent.Observing;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Quorum;
 using ActorHa.Agent.Setup;
@@ -34,7 +35,6 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
     private readonly HistoryModule _history;
     private readonly ClusterModule _cluster;
     private readonly NotificationModule _notifications;
-    private readonly DecisionModule _decisions;
     private readonly ApiModule _api;
     private readonly ILogger _log;
     private readonly ISystemdNotifier _systemd;
@@ -49,10 +49,12 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         AgentDrivers parts,
         ILoggerFactory logs,
         ISystemdNotifier systemd,
-        IHostApplicationLifetime process)
+        IHostApplicationLifetime process,
+        ActionGate gate,
+        WatchdogThread? watchdog = null)
     {
         (_systemd, _process, _log) = (systemd, process, logs.CreateLogger("agent"));
-        _agent = new AgentContext(settings, who, parts, logs);
+        _agent = new AgentContext(settings, who, parts, logs, gate);
         _history = new HistoryModule(_agent);
         _heartbeats = new HeartbeatModule(_agent);
         _fencing = new FencingModule(_agent);
@@ -66,7 +68,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         HealthModule.Register(_agent, vms);
         _agent.Jobs.Add("failover rehearsal", FailoverRehearsal.RunAsync);
         _agent.Jobs.Add("memory trim", MemoryTrimmer.RunAsync);
-        _decisions = new DecisionModule(_agent, _heartbeats, _fencing, vms, monitors);
+        DecisionModule.Start(_agent, _heartbeats, _fencing, vms, monitors, watchdog);
         var forecasts = new ForecastModule(_agent, vms, monitors, _history, _cluster);
         var guests = new Guests.GuestModule(_agent, forecasts);
         _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications, forecasts, guests, vms);
@@ -102,7 +104,6 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         await _cluster.Host.DisposeAsync();
         await _api.DisposeAsync();
         await _agent.Actors.DisposeAsync();
-        _decisions.Dispose();
         _heartbeats.Dispose();
         await _fencing.DisposeAsync();
         await Task.WhenAny(_background, Task.Delay(TimeSpan.FromSeconds(2)));

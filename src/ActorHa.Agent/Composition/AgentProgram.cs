@@ -1,8 +1,11 @@
 using System.Security.Cryptography;
+using ActorHa.Agent.Fencing;
+using ActorHa.Agent.Observing;
 using ActorHa.Agent.Os;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Hocon;
+using ActorHa.Ports;
 using ActorHa.Setup.Checks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -18,7 +21,8 @@ public static class AgentProgram
     /// <summary>
     /// Runs until SIGTERM or SIGINT. Exit codes: 0 stopped, 2 bad file or arguments, 3 cannot run here, 70 internal failure, 71 stalled.
     /// </summary>
-    public static async Task<int> RunAsync(string[] args, Func<MemberSettings, ILoggerFactory, AgentDrivers> build)
+    public static async Task<int> RunAsync(
+        string[] args, Func<MemberSettings, ILoggerFactory, AgentDrivers> build, Func<WatchdogConfig, IWatchdogDevice> makeWatchdog)
     {
         if (args is not ["--config", var file])
         {
@@ -31,17 +35,10 @@ public static class AgentProgram
         {
             var settings = MemberSettingsReader.Load(file).Whole();
             using var hostLock = SingleAgentLock.Take(settings.StateDir);
-            var sleep = SleepCheck.Look();
-            var isHost = settings.Role == MemberRole.Host;
-            var run = AgentRun.Of(Readers.Today, Guid.NewGuid().ToString("N")[..12]);
-            var who = new MemberIdentity(
-                settings.Name, settings.Cluster, isHost, BootIdFile.Read(settings.BootIdFile), run,
-                [.. NetworkAddresses.Macs(settings.Interfaces)], isHost && sleep.CanSleep ? sleep.Detail : "",
-                Readers.Today.ToString())
-            {
-                Hardware = MachineHardware.Read(settings.SysfsDir),
-            };
-            using var host = Build(settings, who, build);
+            var boot = BootIdFile.Read(settings.BootIdFile);
+            var gate = new ActionGate();
+            using var watchdog = settings.Role == MemberRole.Host ? StartWatchdog(settings, boot, gate, makeWatchdog) : null;
+            using var host = Build(settings, Identify(settings, boot), gate, watchdog, build);
             var agent = host.Services.GetRequiredService<AgentHost>();
             await host.RunAsync();
             return agent.ExitCode;
@@ -59,7 +56,36 @@ public static class AgentProgram
         }
     }
 
-    private static IHost Build(MemberSettings settings, MemberIdentity who, Func<MemberSettings, ILoggerFactory, AgentDrivers> build)
+    /// <summary>An armed timer has been running since the previous agent ended, and the rest of a start takes seconds.</summary>
+    private static WatchdogThread StartWatchdog(
+        MemberSettings settings, BootId boot, ActionGate gate, Func<WatchdogConfig, IWatchdogDevice> make)
+    {
+        var folder = settings.Qemu.RuntimeDir;
+        var deadline = new FeedDeadlineFile(folder, boot);
+        IWatchdogDevice MakeGated(WatchdogConfig config) => gate.Guard(make(config), hasInheritedDeadline: deadline.Inherited is not null);
+        return new WatchdogThread(MakeGated, () => MonotonicClock.System.Now, new IdleWatchdogFile(folder), deadline);
+    }
+
+    private static MemberIdentity Identify(MemberSettings settings, BootId boot)
+    {
+        var sleep = SleepCheck.Look();
+        var isHost = settings.Role == MemberRole.Host;
+        var run = AgentRun.Of(Readers.Today, Guid.NewGuid().ToString("N")[..12]);
+        return new MemberIdentity(
+            settings.Name, settings.Cluster, isHost, boot, run,
+            [.. NetworkAddresses.Macs(settings.Interfaces)], isHost && sleep.CanSleep ? sleep.Detail : "",
+            Readers.Today.ToString())
+        {
+            Hardware = MachineHardware.Read(settings.SysfsDir),
+        };
+    }
+
+    private static IHost Build(
+        MemberSettings settings,
+        MemberIdentity who,
+        ActionGate gate,
+        WatchdogThread? watchdog,
+        Func<MemberSettings, ILoggerFactory, AgentDrivers> build)
     {
         // The default builder would search and watch the working directory, which is "/" for a service, for appsettings.json.
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -78,6 +104,8 @@ public static class AgentProgram
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = Timeout.InfiniteTimeSpan);
         builder.Services.AddSingleton(settings);
         builder.Services.AddSingleton(who);
+        builder.Services.AddSingleton(gate);
+        if (watchdog is not null) builder.Services.AddSingleton(watchdog);
         builder.Services.AddSingleton(s => build(settings, s.GetRequiredService<ILoggerFactory>()));
         builder.Services.AddSingleton<AgentHost>();
         builder.Services.AddHostedService(s => s.GetRequiredService<AgentHost>());

@@ -5,7 +5,6 @@ using ActorHa.Agent.Vms;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Fencing;
-using ActorHa.Drivers.Fencing.Watchdog;
 using ActorHa.Drivers.Hypervisors;
 using ActorHa.Drivers.Hypervisors.Libvirt;
 using ActorHa.Drivers.Journal.Etcd;
@@ -20,10 +19,7 @@ namespace ActorHa.Agent.Composition;
 public static class ProductionDrivers
 {
     /// <summary>Creates the drivers, which contact nothing yet.</summary>
-    public static AgentDrivers Build(MemberSettings settings, ILoggerFactory logs) => Build(settings, logs, null);
-
-    /// <summary>Creates the drivers, with a store that keeps the watchdog open.</summary>
-    public static AgentDrivers Build(MemberSettings settings, ILoggerFactory logs, DescriptorStore? store)
+    public static AgentDrivers Build(MemberSettings settings, ILoggerFactory logs)
     {
         var own = new EtcdEndpoint(settings.Name, settings.Etcd.Endpoint);
         var tls = settings.Etcd.Tls is { } t ? new EtcdTls(t.CaFile, t.CertificateFile, t.KeyFile) : null;
@@ -59,8 +55,7 @@ public static class ProductionDrivers
                 await devices.DisposeAsync();
                 await figures.DisposeAsync();
                 await members.DisposeAsync();
-            },
-            settings.Role == MemberRole.Host ? w => new LinuxWatchdog(w.Device) { Store = store } : null)
+            })
         {
             Checkpoints = new EtcdCheckpointStore(members, settings.Cluster),
             Secrets = secrets,

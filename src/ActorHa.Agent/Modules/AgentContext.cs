@@ -14,7 +14,7 @@ namespace ActorHa.Agent.Modules;
 /// State shared by an agent's modules. A module's constructor registers its background jobs, alarms and cluster services here, and takes
 /// the other modules that it needs as parameters. So modules cannot form a cycle.
 /// </summary>
-public sealed class AgentContext(MemberSettings settings, MemberIdentity who, AgentDrivers parts, ILoggerFactory logs)
+public sealed class AgentContext(MemberSettings settings, MemberIdentity who, AgentDrivers parts, ILoggerFactory logs, ActionGate gate)
 {
     /// <summary>This member's own file.</summary>
     public MemberSettings Settings => settings;
@@ -23,7 +23,7 @@ public sealed class AgentContext(MemberSettings settings, MemberIdentity who, Ag
     public MemberIdentity Who => who;
 
     /// <summary>Keeps the drivers from acting until the journal says that the cluster is protected.</summary>
-    public ActionGate Gate { get; } = new();
+    public ActionGate Gate => gate;
 
     /// <summary>The drivers, behind <see cref="Gate"/>.</summary>
     public AgentDrivers Parts => field ??= Gate.Guard(parts);

@@ -1,5 +1,6 @@
 using ActorHa.Agent.Composition;
 using ActorHa.Core;
+using ActorHa.Ports;
 
 namespace ActorHa.Agent.Observing;
 
@@ -17,7 +18,7 @@ public enum ActionGateState
 }
 
 /// <summary>
-/// Stands between the agent and its drivers: modules get the drivers only through <see cref="Guard"/>. The rules order nothing in observe
+/// Stands between the agent and its drivers: modules get the drivers only through <c>Guard</c>. The rules order nothing in observe
 /// mode; the gate also stops what the agent does without an order, and what a faulty rule would order.
 /// </summary>
 public sealed class ActionGate
@@ -60,8 +61,13 @@ public sealed class ActionGate
     {
         Hypervisor = parts.Hypervisor is { } hypervisor ? new GatedHypervisor(hypervisor, this) : null,
         MakeDevice = (name, device, plug) => new GatedDevice(parts.MakeDevice(name, device, plug), this),
-        MakeWatchdog = parts.MakeWatchdog is { } make ? config => new GatedWatchdog(make(config), this) : null,
     };
+
+    /// <summary>The same watchdog behind this gate.</summary>
+    /// <param name="watchdog">The device.</param>
+    /// <param name="hasInheritedDeadline">The previous agent had armed the timer, so it is ours even before the journal is read.</param>
+    public IWatchdogDevice Guard(IWatchdogDevice watchdog, bool hasInheritedDeadline) =>
+        new GatedWatchdog(watchdog, this, hasInheritedDeadline);
 
     /// <summary>Follows the journal. Called by the decision loop, before it executes its effects.</summary>
     /// <param name="self">This member.</param>

@@ -3,7 +3,7 @@ using ActorHa.Ports;
 namespace ActorHa.Agent.Observing;
 
 /// <summary>A watchdog that is not started unless the gate is open. One that runs must still be fed or disabled.</summary>
-internal sealed class GatedWatchdog(IWatchdogDevice inner, ActionGate gate) : IWatchdogDevice
+internal sealed class GatedWatchdog(IWatchdogDevice inner, ActionGate gate, bool hasInheritedDeadline) : IWatchdogDevice
 {
     public WatchdogFacts Look() => inner.Look();
 
@@ -22,5 +22,9 @@ internal sealed class GatedWatchdog(IWatchdogDevice inner, ActionGate gate) : IW
     public void Dispose() => inner.Dispose();
 
     /// <summary>A timer that an earlier agent left running, and that cannot be disabled, would reset the host.</summary>
-    private bool MayBeOurs(WatchdogFacts facts) => facts.IsIdle || (gate.WasProtected && facts.Running);
+    private bool MayBeOurs(WatchdogFacts facts)
+    {
+        var mayHaveBeenArmed = gate.WasProtected || hasInheritedDeadline;
+        return facts.IsIdle || (mayHaveBeenArmed && facts.Running);
+    }
 }

@@ -16,22 +16,27 @@ using Akka.Actor;
 namespace ActorHa.Agent.Quorum;
 
 /// <summary>The decision loop, and the actors that watch peers, fence hosts and supervise VMs for it.</summary>
-public sealed class DecisionModule : IDisposable
+public static class DecisionModule
 {
-    private readonly WorkerActors _workers;
-
     /// <summary>Starts the decision loop. Modules that handle its turns must have been registered before.</summary>
-    public DecisionModule(AgentContext agent, HeartbeatModule heartbeats, FencingModule fencing, VmModule vms, MonitorModule monitors)
+    public static void Start(
+        AgentContext agent,
+        HeartbeatModule heartbeats,
+        FencingModule fencing,
+        VmModule vms,
+        MonitorModule monitors,
+        WatchdogThread? watchdog)
     {
         var (parts, actors) = (agent.Parts, agent.Actors.Actors);
-        _workers = new WorkerActors(
+        var workers = new WorkerActors(
             agent.Who, actors, fencing.Plugs, agent.Hypervisor, parts.Probe, heartbeats.Router, heartbeats.Thread, MonotonicClock.System,
             fencing.Traps, agent.Logs)
         {
             Guests = vms.Guests,
+            Watchdog = watchdog,
             WhyStarted = vm => StartReasons.Of(vm, agent.ReadModel.NewestEntries()),
         };
-        fencing.OnDevicesChanged = _workers.CheckFencing;
+        fencing.OnDevicesChanged = workers.CheckFencing;
         var seen = new JournalHeadFile(agent.Settings.StateDir);
         var view = FirstView(agent.Who) with
         {
@@ -46,7 +51,7 @@ public sealed class DecisionModule : IDisposable
         agent.Jobs.Add("journal watch", stop => parts.Journal.WatchAsync(() => agent.Commands.Tell(new JournalWoken()), stop));
 
         var quorumParts = new QuorumActorDependencies(
-            parts.Journal, _workers, agent.Commands, agent.ReadModel, agent.OnNewHead, agent.OnTurn, () => DateTimeOffset.UtcNow)
+            parts.Journal, workers, agent.Commands, agent.ReadModel, agent.OnNewHead, agent.OnTurn, () => DateTimeOffset.UtcNow)
         {
             Checkpoints = parts.Checkpoints,
             Gate = agent.Gate,
@@ -56,11 +61,8 @@ public sealed class DecisionModule : IDisposable
         var log = agent.Logs.CreateLogger("quorum");
         var quorum = actors.ActorOf(Props.Create(() => new QuorumActor(engine, quorumParts, log)), "quorum");
         agent.Commands.Quorum = quorum;
-        _workers.Begin(quorum, agent.Settings.Peers.Keys, parts.MakeWatchdog, idle: new(agent.Settings.Qemu.RuntimeDir));
+        workers.Begin(quorum, agent.Settings.Peers.Keys);
     }
-
-    /// <summary>Ends the watchdog's thread. Call it after the actors have ended.</summary>
-    public void Dispose() => _workers.Dispose();
 
     private static View FirstView(MemberIdentity who) => new()
     {

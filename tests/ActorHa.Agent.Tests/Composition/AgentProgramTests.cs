@@ -4,13 +4,18 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using ActorHa.Agent.Composition;
+using ActorHa.Agent.Fencing;
 using ActorHa.Agent.Modules;
+using ActorHa.Agent.Observing;
+using ActorHa.Agent.Os;
+using ActorHa.Agent.Tests.Fencing;
 using ActorHa.Agent.Tests.Os;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.TestKit;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Hosting.Systemd;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorHa.Agent.Tests.Composition;
@@ -27,7 +32,29 @@ public sealed class AgentProgramTests : IDisposable
     public async Task A_missing_network_interface_gives_exit_code_3() =>
         Assert.Equal(3, await AgentProgram.RunAsync(
             ["--config", MemberFile("interfaces = [ eth99 ]")],
-            (_, _) => throw new InvalidOperationException("nothing is built")));
+            (_, _) => throw new InvalidOperationException("nothing is built"),
+            _ => throw new InvalidOperationException("a witness has no watchdog")));
+
+    [Fact]
+    public async Task A_host_feeds_until_the_previous_agents_deadline_before_it_builds_its_drivers()
+    {
+        var runtime = Directory.CreateDirectory(Path.Combine(_folder.Path, "run")).FullName.Replace('\\', '/');
+        var file = MemberFile($"role = host, qemu.runtime-dir = \"{runtime}\"");
+        var config = new WatchdogConfig("/dev/watchdog0", TimeSpan.FromSeconds(10), false, true);
+        var order = new WatchdogOrder(WatchdogMode.Feed, config, config.Timeout, MonotonicClock.System.Now + TimeSpan.FromHours(1), "");
+        new FeedDeadlineFile(runtime, BootIdFile.Read(Path.Combine(_folder.Path, "boot_id"))).Store(order);
+        using var device = new FakeWatchdog();
+        device.Facts = device.Facts with { Running = true };
+
+        await AgentProgram.RunAsync(["--config", file], FailAfterAFeeding, _ => device);
+        Assert.NotEqual(0, device.Fed);
+
+        AgentDrivers FailAfterAFeeding(MemberSettings settings, ILoggerFactory logs)
+        {
+            SpinWait.SpinUntil(() => device.Fed > 0, Eventually.Limit);
+            throw new IOException("this test builds no drivers");
+        }
+    }
 
     /// <summary>No journal answers: it runs all the same, and tells systemd when it does, that it is well, and that it stops.</summary>
     [Fact]
@@ -76,7 +103,7 @@ public sealed class AgentProgramTests : IDisposable
         var logs = NullLoggerFactory.Instance;
         var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
         var parts = ProductionDrivers.Build(settings, logs) with { DecorateJob = FailOnce };
-        await using var agent = new AgentHost(settings, who, parts, logs, new SystemdNotifier(), lifetime);
+        await using var agent = new AgentHost(settings, who, parts, logs, new SystemdNotifier(), lifetime, new ActionGate());
         await agent.StartAsync(CancellationToken.None);
 
         await Eventually.True(() => runs.Values.All(count => count == 2), "every job has been restarted");

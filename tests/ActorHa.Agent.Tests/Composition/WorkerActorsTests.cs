@@ -272,7 +272,6 @@ public sealed class WorkerActorsTests
         public async ValueTask DisposeAsync()
         {
             Assert.True(await _stage.Mind.StopAsync());
-            WorkerActors.Dispose();
             Beats.Dispose();
             await _bench.DisposeAsync();
             _stage.Dispose();

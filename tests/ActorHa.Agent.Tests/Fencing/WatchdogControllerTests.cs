@@ -289,9 +289,10 @@ public sealed class WatchdogControllerTests : IDisposable
     {
         var said = new List<WatchdogReport>();
         var now = _now.Ticks;
-        using (var thread = new WatchdogThread(_ => _device, r => { lock (said) said.Add(r); }, () =>
-            { Interlocked.Increment(ref _looks); return new Instant(Interlocked.Read(ref now)); }, NullLogger.Instance))
+        using (var thread = new WatchdogThread(_ => _device, () =>
+            { Interlocked.Increment(ref _looks); return new Instant(Interlocked.Read(ref now)); }))
         {
+            thread.Connect(r => { lock (said) said.Add(r); }, NullLogger.Instance);
             thread.Hold(new(WatchdogMode.Feed, Config, Sec(10), new Instant(Sec(106).Ticks), "a test says so"));
             await Eventually.True(() =>
                 { lock (said) return said is [{ Condition: WatchdogCondition.Live }] && _device.Fed >= 2; }, "it feeds");

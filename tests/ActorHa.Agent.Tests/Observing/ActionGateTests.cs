@@ -23,7 +23,7 @@ public sealed class ActionGateTests : IDisposable
     private readonly AgentDrivers _parts;
 
     public ActionGateTests() =>
-        _parts = _gate.Guard(new AgentDrivers(null!, null!, null!, null!, _drivers, (_, _, _) => _drivers, [], () => default, _ => _drivers));
+        _parts = _gate.Guard(new AgentDrivers(null!, null!, null!, null!, _drivers, (_, _, _) => _drivers, [], () => default));
 
     [Fact]
     public async Task Nothing_acts_before_the_journal_is_read_or_in_observe_mode()
@@ -102,9 +102,19 @@ public sealed class ActionGateTests : IDisposable
         Assert.True(Watchdog.Open().Running);
     }
 
+    [Fact]
+    public void An_inherited_deadline_lets_a_running_watchdog_be_opened_before_the_journal_is_read()
+    {
+        var inherited = _gate.Guard(_drivers, hasInheritedDeadline: true);
+        Assert.Throws<WatchdogException>(inherited.Open);
+        _drivers.IsRunning = true;
+        Assert.Throws<WatchdogException>(Watchdog.Open);
+        Assert.True(inherited.Open().Running);
+    }
+
     public void Dispose() => _drivers.Dispose();
 
-    private IWatchdogDevice Watchdog => _parts.MakeWatchdog!(new("/dev/watchdog0", TimeSpan.FromSeconds(10), false, true));
+    private IWatchdogDevice Watchdog => _gate.Guard(_drivers, hasInheritedDeadline: false);
 
     private async Task<List<string>> TryEverythingAsync()
     {
