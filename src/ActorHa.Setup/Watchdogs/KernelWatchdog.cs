@@ -22,6 +22,9 @@ public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout,
     /// <summary>The kernel module behind it; null if sysfs does not say.</summary>
     public string? Module { get; private init; }
 
+    /// <summary>The firmware has started the timer, and the kernel feeds it. Without its driver, it would reset the host.</summary>
+    public bool IsFedByKernel { get; private init; }
+
     /// <summary>Whether the driver is softdog.</summary>
     public bool IsSoftware => Identity == WatchdogProtection.SoftwareIdentity;
 
@@ -62,6 +65,8 @@ public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout,
         return new($"/dev/{System.IO.Path.GetFileName(folder)}", Read("identity"), nowayout == "1", Read("state") != "inactive")
         {
             CanStop = nowayout == "0",
+            // The kernel holds the module of such a timer although nobody has opened it (watchdog_cdev_register).
+            IsFedByKernel = Read("state") == "inactive" && Read("device/driver/module/refcnt") is not ("" or "0"),
             IsAlarmOnly = WatchdogProtection.IsAlarmOnly(Read("identity"), Read("options")),
             // This driver does not link its watchdog to a device.
             Module = Read("identity") == "i6300ESB timer" ? "i6300esb" : System.IO.Path.GetFileName(module),

@@ -9,6 +9,12 @@ public sealed class WatchdogSetup(LocalMachine host)
 
     private static readonly string[] Unusable = ["softdog", "ipmi_watchdog", "mei_wdt"];
 
+    /// <summary>Since Linux 6.16 many Intel machines load this beside iTCO_wdt, so an update of the kernel can bring it.</summary>
+    private const string NewerIntelDriver = "intel_oc_wdt";
+
+    /// <summary>The PCI vendor and device of HPE's iLO 2, of its later versions, and of their successor (hpwdt.c).</summary>
+    private static readonly string[] HpeChips = ["0x0e11 0xb203", "0x103c 0x3306", "0x1590 0x0389"];
+
     private readonly string _options = host.At("/etc/modprobe.d/actorha-watchdog.conf");
 
     /// <summary>Proxmox VE's kernel blacklists all watchdog drivers, so modules-load.d would not load one. modprobe by name does.</summary>
@@ -39,14 +45,17 @@ public sealed class WatchdogSetup(LocalMachine host)
     public static bool IsModuleName(string text) =>
         text.Length > 0 && text[0] != '-' && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-');
 
-    /// <summary>The driver that is loaded, or was chosen earlier, or is usual for the processor's chipset; null = unknown.</summary>
+    /// <summary>The driver that was chosen earlier, or is loaded, or is usual for this hardware; null = unknown.</summary>
     public string? UsualDriver()
     {
         var vendor = Lines(host.At("/proc/cpuinfo")).FirstOrDefault(line => line.StartsWith("vendor_id", StringComparison.Ordinal));
         var ofChipset = vendor?.Split(':')[^1].Trim() switch { "GenuineIntel" => "iTCO_wdt", "AuthenticAMD" => "sp5100_tco", _ => null };
         // With this table the kernel leaves the chipset's timer to the firmware's driver.
         var ofFirmware = File.Exists(host.At("/sys/firmware/acpi/tables/WDAT")) ? "wdat_wdt" : null;
-        return Hardware?.Module ?? (OurDriver is { } ours && !Unusable.Contains(ours) ? ours : null) ?? ofFirmware ?? ofChipset;
+        // Proxmox VE does not load this driver by itself.
+        var ofHpe = HasHpeChip() ? "hpwdt" : null;
+        var chosen = OurDriver is { } ours && !Unusable.Contains(ours) ? ours : null;
+        return chosen ?? Hardware?.Module ?? ofHpe ?? ofFirmware ?? ofChipset;
     }
 
     /// <summary>Frees the device, and loads the driver with nowayout, now and at every boot.</summary>
@@ -60,9 +69,7 @@ public sealed class WatchdogSetup(LocalMachine host)
         Probe(driver);
         // HPE's driver would panic the host 9 s before the timeout, and stop the timer when it does.
         var options = driver == "hpwdt" ? "nowayout=1 pretimeout=0 kdumptimeout=0" : "nowayout=1";
-        // A timer that resets nothing must not take the first number at the next boot.
-        var alarms = Devices.Where(device => device.IsAlarmOnly).Select(device => device.Module).OfType<string>().Union(Ours("blacklist"));
-        var blacklist = string.Concat(alarms.Select(module => $"blacklist {module}\n"));
+        var blacklist = string.Concat(Blacklist(driver).Select(module => $"blacklist {module}\n"));
         SetupFiles.WritePublic(_options, $"{Header}options {driver} {options}\n{blacklist}");
         SetupFiles.WritePublic(_dropIn, $"{Header}[Service]\nExecStartPre=-/sbin/modprobe {driver}\n");
         host.Run("systemctl", ["daemon-reload"]);
@@ -72,8 +79,8 @@ public sealed class WatchdogSetup(LocalMachine host)
         if (Proxmox.IsRunning) return null;
         if (Ready(driver) is { } ready) return ready;
         if (Devices.Any(device => device.IsRunning)) return null;
-        // Timers that cannot be used go too, so that the hardware becomes the first device, as it will be after a boot.
-        foreach (var module in Devices.Where(device => !device.CanReset).Select(device => device.IsSoftware ? "softdog" : device.Module))
+        // The other timers go too, so that ours becomes the first device, as it will be after a boot.
+        foreach (var module in Others(driver).Select(device => device.IsSoftware ? "softdog" : device.Module))
             if (module is not null) host.Run("modprobe", ["-r", module]);
         host.Run("modprobe", ["-r", driver]);
         host.Run("modprobe", [driver]);
@@ -119,7 +126,27 @@ public sealed class WatchdogSetup(LocalMachine host)
         device.CanReset && (device.Module is null || device.Module == driver.Replace('-', '_'));
 
     private KernelWatchdog? Ready(string driver) =>
-        Devices.All(device => device.CanReset) ? Devices.FirstOrDefault(device => device.Nowayout && IsOf(device, driver)) : null;
+        Others(driver).Any() ? null : Devices.FirstOrDefault(device => device.Nowayout && IsOf(device, driver));
+
+    /// <summary>The timers that must give way to this driver's.</summary>
+    private IEnumerable<KernelWatchdog> Others(string driver) => Devices.Where(device => !IsOf(device, driver) && !device.IsFedByKernel);
+
+    /// <summary>Linux numbers watchdogs in the order in which they appear, so any other driver could take our number at a boot.</summary>
+    private IEnumerable<string> Blacklist(string driver)
+    {
+        var loaded = Others(driver).Where(device => !device.IsSoftware).Select(device => device.Module);
+        var needed = Devices.Where(device => device.IsFedByKernel).Select(device => device.Module).Append(driver.Replace('-', '_'));
+        return loaded.Concat(Ours("blacklist")).Append(NewerIntelDriver).Except(needed).OfType<string>();
+    }
+
+    private bool HasHpeChip()
+    {
+        var devices = host.At("/sys/bus/pci/devices");
+        if (!Directory.Exists(devices)) return false;
+        return Directory.GetFileSystemEntries(devices).Select(IdOf).Any(HpeChips.Contains);
+
+        static string IdOf(string device) => string.Join(' ', Lines($"{device}/vendor").Concat(Lines($"{device}/device")));
+    }
 
     /// <summary>The modules that our file names with this keyword.</summary>
     private IEnumerable<string> Ours(string keyword) =>

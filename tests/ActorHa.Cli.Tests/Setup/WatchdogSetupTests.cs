@@ -158,6 +158,46 @@ public sealed class WatchdogSetupTests
     }
 
     [Fact]
+    public void A_second_driver_gives_up_the_first_number_now_and_at_every_boot()
+    {
+        using var node = new SimulatedProxmoxNode("wdat_wdt");
+        var setup = new WatchdogSetup(node.Host);
+        for (var run = 0; run < 2; run++) Assert.True(setup.Apply(Driver) is { Path: "/dev/watchdog0", Identity: Driver });
+        Assert.Equal(["wdat_wdt", "intel_oc_wdt"], Blacklisted(node));
+    }
+
+    [Fact]
+    public void A_driver_that_was_blacklisted_can_be_chosen_later()
+    {
+        using var node = new SimulatedProxmoxNode("hpwdt");
+        var setup = new WatchdogSetup(node.Host);
+        setup.Apply(Driver);
+        Assert.True(setup.Apply("hpwdt") is { Path: "/dev/watchdog0", Identity: "hpwdt" });
+        Assert.Equal([Driver, "intel_oc_wdt"], Blacklisted(node));
+    }
+
+    [Fact]
+    public void A_timer_that_the_firmware_has_started_keeps_its_driver()
+    {
+        using var node = new SimulatedProxmoxNode("intel_oc_wdt").With("/sys/class/watchdog/watchdog0/module/intel_oc_wdt/refcnt", "1\n");
+        node.Host.Run("systemctl", ["stop", Mux]);
+        var setup = new WatchdogSetup(node.Host);
+        Assert.True(setup.Apply(Driver) is { Path: "/dev/watchdog1", Identity: Driver });
+        Assert.Empty(Blacklisted(node));
+        Assert.Equal(Driver, setup.UsualDriver());
+    }
+
+    [Theory]
+    [InlineData("0x3306", "hpwdt")]
+    [InlineData("0x323a", Driver)]
+    public void HPEs_driver_is_chosen_for_its_chip_although_it_is_not_loaded(string device, string driver)
+    {
+        const string Slot = "/sys/bus/pci/devices/slot";
+        using var node = new SimulatedProxmoxNode().With($"{Slot}/vendor", "0x103c\n").With($"{Slot}/device", $"{device}\n");
+        Assert.Equal(driver, new WatchdogSetup(node.Host).UsualDriver());
+    }
+
+    [Fact]
     public void With_the_firmwares_table_its_driver_is_chosen()
     {
         using var node = new SimulatedProxmoxNode().With("/sys/firmware/acpi/tables/WDAT", "");
@@ -171,6 +211,11 @@ public sealed class WatchdogSetupTests
         using var node = new SimulatedProxmoxNode().With("/sys/class/watchdog/watchdog1/identity", "i6300ESB timer\n");
         Assert.Equal("i6300esb", new WatchdogSetup(node.Host).UsualDriver());
     }
+
+    private static IEnumerable<string> Blacklisted(SimulatedProxmoxNode node) => node.Read("/etc/modprobe.d/actorha-watchdog.conf")
+        .Split('\n')
+        .Where(line => line.StartsWith("blacklist ", StringComparison.Ordinal))
+        .Select(line => line["blacklist ".Length..]);
 
     private static string? Problem(SimulatedProxmoxNode node) =>
         MachineChecks.Run(new(node.Host, new("pve1"), ClusterConfigReader.Parse(Config).Whole()))
