@@ -1,5 +1,6 @@
 using ActorHa.Agent.Observing;
 using ActorHa.Agent.Vms;
+using ActorHa.Agent.Watching;
 using ActorHa.Core;
 using ActorHa.Ports;
 using Akka.Actor;
@@ -18,7 +19,8 @@ namespace ActorHa.Agent.Actors;
 /// </list>
 /// </summary>
 public sealed class HostWatcherActor(
-    GatedHypervisor hypervisor, IActorRef quorum, ILogger log, GuestStateMonitor? guestStates) : StateMachineActor<HostWatcherMessage>
+    GatedHypervisor hypervisor, IActorRef quorum, ILogger log, GuestStateMonitor? guestStates, ProcessorShortage? processor)
+    : StateMachineActor<HostWatcherMessage>
 {
     private static readonly TimeSpan ScanInterval = TimeSpan.FromSeconds(5);
 
@@ -46,7 +48,7 @@ public sealed class HostWatcherActor(
 
     /// <summary>Creates a watcher that does not track paused or hung guests.</summary>
     public HostWatcherActor(GatedHypervisor hypervisor, IActorRef quorum, ILogger log)
-        : this(hypervisor, quorum, log, null)
+        : this(hypervisor, quorum, log, null, null)
     {
     }
 
@@ -147,7 +149,8 @@ public sealed class HostWatcherActor(
         // A parallel scan would block too. The blocked scan's result will be stale, so another scan must follow it.
         _scan.RequestRepeat();
         _scanDeadline = After(ScanInterval, overdue);
-        ReportUnhealthy($"the hypervisor does not answer: a search has not ended within {ScanTimeout.TotalSeconds:0} s");
+        var cause = processor is { IsRecent: true } ? "the agent waits for a processor" : "the hypervisor does not answer";
+        ReportUnhealthy($"{cause}: a search has not ended within {ScanTimeout.TotalSeconds:0} s");
     }
 
     private void OnDescribed(VmDescriptionsRead described)
@@ -264,7 +267,7 @@ public sealed class HostWatcherActor(
 
     private void ReportUnhealthy(string why)
     {
-        VmSupervisorLog.NotAnswering(log, why);
+        VmSupervisorLog.Unhealthy(log, why);
         quorum.Tell(new HostHealthReported(false, why));
         foreach (var vm in _supervisors.Keys) SupervisorOf(vm)?.Tell(new VmScanFailed(why));
     }

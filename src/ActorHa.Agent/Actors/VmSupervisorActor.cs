@@ -148,8 +148,8 @@ internal static partial class VmSupervisorLog
     [LoggerMessage(401, LogLevel.Warning, "{Vm}: {Kind} {Detail}")]
     public static partial void Notice(ILogger log, VmName vm, VmNoticeKind kind, string detail);
 
-    [LoggerMessage(402, LogLevel.Error, "the hypervisor does not answer: {Why}")]
-    public static partial void NotAnswering(ILogger log, string why);
+    [LoggerMessage(402, LogLevel.Error, "this host is unhealthy: {Why}")]
+    public static partial void Unhealthy(ILogger log, string why);
 
     [LoggerMessage(403, LogLevel.Information, "{What}")]
     public static partial void Done(ILogger log, string what);

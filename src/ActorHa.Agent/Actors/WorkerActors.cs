@@ -63,6 +63,9 @@ public sealed class WorkerActors(
     /// <summary>The watchdog's thread, which runs already; null on a witness.</summary>
     public WatchdogThread? Watchdog { get; init; }
 
+    /// <summary>Tells a scan that is late for lack of a processor from one that is blocked.</summary>
+    public ProcessorShortage? Processor { get; init; }
+
     private IActorRef Quorum => _quorum ?? throw new InvalidOperationException("there is no decision loop yet");
 
     /// <summary>Connects the watchdog's thread, and starts the host watcher. The peers come from this member's own file.</summary>
@@ -74,7 +77,7 @@ public sealed class WorkerActors(
         if (hypervisor is not null)
         {
             var log = logs.CreateLogger("host");
-            _hostWatcher = actors.ActorOf(Props.Create(() => new HostWatcherActor(hypervisor, quorum, log, Guests)), "host");
+            _hostWatcher = actors.ActorOf(Props.Create(() => new HostWatcherActor(hypervisor, quorum, log, Guests, Processor)), "host");
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using ActorHa.Agent.Api;
 using ActorHa.Agent.Clustering;
 using ActorHa.Agent.Dashboard;
@@ -27,6 +28,7 @@ namespace ActorHa.Agent.Composition;
 public sealed class AgentHost : IHostedService, IAsyncDisposable
 {
     private static readonly TimeSpan StuckAfter = WatchdogTiming.StuckMind;
+    private static readonly TimeSpan StallCheckInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LastLogLineWithin = TimeSpan.FromMilliseconds(200);
 
     private readonly AgentContext _agent;
@@ -83,7 +85,9 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
     {
         var who = _agent.Who;
         _heartbeats.Start();
-        _background = Task.WhenAll(_agent.Jobs.RunAsync(_stop.Token), ExitOnStallAsync());
+        var stop = _stop.Token;
+        _background = _agent.Jobs.RunAsync(stop);
+        new Thread(() => ExitOnStall(stop)) { Name = "stall check", IsBackground = true }.Start();
         _cluster.Host.Start();
         await _api.StartAsync();
         AgentLog.Started(_log, who.Name, who.Run, who.Boot);
@@ -124,27 +128,53 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         _process.StopApplication();
     }
 
-    /// <summary>A stalled decision loop does not recover by itself: the process exits, and the init system starts a new one.</summary>
-    private Task ExitOnStallAsync()
+    /// <summary>
+    /// A stalled decision loop does not recover by itself: the process exits, and the init system starts a new one. The check has a
+    /// preferred thread of its own, so that the init system also hears from an agent whose other threads wait for a processor.
+    /// </summary>
+    private void ExitOnStall(CancellationToken stop)
     {
-        var started = MonotonicClock.System.Now;
+        Heartbeats.ThreadPriority.RaiseNice();
+        var meter = new CpuWaitMeter();
         var detector = new StallDetector(StuckAfter);
-        var allowance = new StartupStallAllowance(new CpuWaitMeter().SinceLastCall);
-        return PeriodicLoop.RunAsync(TimeSpan.FromSeconds(1), TimeProvider.System, Check, _stop.Token, atOnce: false);
-
-        void Check()
+        var started = MonotonicClock.System.Now;
+        var checkedAt = started;
+        // The first reading has all waits since the process began.
+        _ = meter.SinceLastCall();
+        while (!stop.IsCancellationRequested)
         {
-            var uptime = MonotonicClock.System.Now - started;
-            var age = allowance.Stalled(uptime, _heartbeats.Router.DecisionLoopAge);
-            if (age < StuckAfter) _systemd.Notify(new ServiceState("WATCHDOG=1"));
-            if (!detector.IsStuck(age) || uptime <= StuckAfter * 2) return;
-            // The log may be what the decision loop is blocked on.
-            var reason = $"the decision loop has been stalled for {age.TotalSeconds:0} s";
-            var logger = new Thread(() => AgentLog.Escalated(_log, reason)) { IsBackground = true };
-            logger.Start();
-            logger.Join(LastLogLineWithin);
-            Environment.Exit(71);
+            NotifyAlive();
+            Thread.Sleep(StallCheckInterval);
+            var now = MonotonicClock.System.Now;
+            var passed = now - checkedAt;
+            checkedAt = now;
+            var starved = _agent.Processor.Note(passed, meter.SinceLastCall());
+            var isStuck = detector.IsStuck(_heartbeats.Router.DecisionLoopAge, passed, starved);
+            var isStarting = now - started <= StuckAfter * 2;
+            if (isStuck && !isStarting && !stop.IsCancellationRequested) ExitStalled();
         }
+    }
+
+    private void NotifyAlive()
+    {
+        try
+        {
+            _systemd.Notify(new ServiceState("WATCHDOG=1"));
+        }
+        catch (SocketException)
+        {
+            // The next check tries again. The init system replaces this agent if it hears nothing for long.
+        }
+    }
+
+    private void ExitStalled()
+    {
+        // The log may be what the decision loop is blocked on.
+        var reason = $"the decision loop has been stalled for {StuckAfter.TotalSeconds:0} s";
+        var logger = new Thread(() => AgentLog.Escalated(_log, reason)) { IsBackground = true };
+        logger.Start();
+        logger.Join(LastLogLineWithin);
+        Environment.Exit(71);
     }
 }
 

@@ -81,6 +81,7 @@ public sealed class WatchdogThread : IDisposable
 
     private void Run()
     {
+        Heartbeats.ThreadPriority.RaiseNice();
         var previous = WatchdogReport.Closed;
         while (!_stop)
         {

@@ -33,7 +33,7 @@ public sealed record HeartbeatPriority(HeartbeatScheduling Kind, string Detail)
 /// </remarks>
 internal static partial class ThreadPriority
 {
-    private const int RoundRobin = 2, ResetOnFork = 0x40000000, Level = 10; // sched_setscheduler(2)
+    private const int Ordinary = 0, RoundRobin = 2, ResetOnFork = 0x40000000, Level = 10; // sched_setscheduler(2)
     private const int OfProcess = 0, Niceness = -15; // setpriority(2): on Linux "process 0" is the calling thread
 
     /// <summary>Asks for real time if another processor remains for the other threads, and otherwise for a lower nice value.</summary>
@@ -49,9 +49,14 @@ internal static partial class ThreadPriority
     }
 
     /// <summary>Asks for a lower nice value. A receiver needs no more, because the kernel records when each heartbeat arrived.</summary>
-    public static void RaiseReceiver()
+    public static void RaiseReceiver() => RaiseNice();
+
+    /// <summary>Asks for a lower nice value, which the threads and processes that this thread starts do not inherit.</summary>
+    public static void RaiseNice()
     {
-        if (OperatingSystem.IsLinux()) _ = SetPriority(OfProcess, 0, Niceness);
+        if (!OperatingSystem.IsLinux()) return;
+        _ = SetScheduler(0, Ordinary | ResetOnFork, 0);
+        _ = SetPriority(OfProcess, 0, Niceness);
     }
 
     private static HeartbeatPriority UseNice(string whyNotRealTime)

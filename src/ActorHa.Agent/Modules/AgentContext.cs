@@ -3,6 +3,7 @@ using ActorHa.Agent.Clustering;
 using ActorHa.Agent.Composition;
 using ActorHa.Agent.Observing;
 using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Watching;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Setup.Secrets;
@@ -48,6 +49,9 @@ public sealed class AgentContext(MemberSettings settings, MemberIdentity who, Ag
 
     /// <summary>Background work that is restarted when it fails.</summary>
     public JobSupervisor Jobs { get; } = new(who.Name, TimeProvider.System, logs.CreateLogger("agent")) { Decorate = parts.DecorateJob };
+
+    /// <summary>Whether this agent is short of processor time.</summary>
+    public ProcessorShortage Processor { get; } = new(who.Name);
 
     /// <summary>The sources of alarms.</summary>
     public AlarmRegistry Alarms { get; } = new();

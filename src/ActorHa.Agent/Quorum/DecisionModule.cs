@@ -34,6 +34,7 @@ public static class DecisionModule
         {
             Guests = vms.Guests,
             Watchdog = watchdog,
+            Processor = agent.Processor,
             WhyStarted = vm => StartReasons.Of(vm, agent.ReadModel.NewestEntries()),
         };
         fencing.OnDevicesChanged = workers.CheckFencing;

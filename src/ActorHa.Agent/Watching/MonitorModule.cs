@@ -15,6 +15,7 @@ public sealed class MonitorModule
     public MonitorModule(AgentContext agent, VmModule vms)
     {
         var (self, settings, time) = (agent.Who.Name, agent.Settings, TimeProvider.System);
+        agent.Alarms.Add(() => agent.Processor.Alarms, Logged | AlarmTargets.Peers);
         Etcd = AddEtcd(agent);
 
         var disks = new DiskMonitor(self, NeededFolders(settings));
@@ -57,8 +58,11 @@ public sealed class MonitorModule
         agent.Jobs.Add("etcd health", health.RunAsync);
         agent.Alarms.Add(() => agent.ReadModel.Now is { } now ? health.Alarms(now.View) : []);
         agent.Alarms.Add(() => EtcdAlarms.Of(metrics.Members), Logged);
-        agent.Alarms.Add(() => EtcdAlarms.Behind(self, others.Length, metrics.LargeLost) is { } alarm ? [alarm] : [], Logged);
+        agent.Alarms.Add(() => EtcdAlarms.Behind(self, others.Length, LargeLost()) is { } alarm ? [alarm] : [], Logged);
         return health;
+
+        // Without processor time, a large request times out on any network.
+        IReadOnlyList<MemberName> LargeLost() => agent.Processor.IsLasting ? [] : metrics.LargeLost;
     }
 
     private static List<MonitoredFolder> NeededFolders(MemberSettings settings)

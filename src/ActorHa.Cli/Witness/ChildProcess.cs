@@ -22,19 +22,30 @@ internal sealed class ChildProcess(string name, ContainerLog log, TimeProvider c
 
     /// <summary>Returns the exit code once the program has ended, by itself or because of <paramref name="stop"/>.</summary>
     /// <exception cref="Win32Exception">The program cannot be started.</exception>
-    public async Task<int> RunAsync(ProcessStartInfo start, string input, CancellationToken stop)
+    public async Task<int> RunAsync(ProcessStartInfo start, string input, CancellationToken stop, ServiceWatchdog? watchdog = null)
     {
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         using var process = Process.Start(start)!;
         _isRunning = true;
         var output = Task.WhenAll(CopyAsync(process.StandardOutput), CopyAsync(process.StandardError));
         await using (var writer = process.StandardInput) await writer.WriteAsync(input);
+        using var ended = new CancellationTokenSource();
+        var watching = watchdog is null ? Task.CompletedTask : KillIfSilentAsync(process, watchdog, ended.Token);
         await process.WaitForExitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _isRunning = false;
         if (!process.HasExited) await EndAsync(process);
+        await ended.CancelAsync();
+        await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // A program that it has started may keep the pipes open.
         await EndsInTimeAsync(output);
         return process.ExitCode;
+    }
+
+    private async Task KillIfSilentAsync(Process process, ServiceWatchdog watchdog, CancellationToken ended)
+    {
+        await watchdog.AwaitSilenceAsync(clock, ended);
+        log.Write(name, "it no longer responds, and is killed");
+        process.Kill();
     }
 
     private async Task EndAsync(Process process)

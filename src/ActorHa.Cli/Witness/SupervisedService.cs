@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Net.Sockets;
 using ActorHa.Hooks;
 using ActorHa.Setup.Services;
 
@@ -11,6 +12,7 @@ internal sealed class SupervisedService(string name, LocalMachine host, Containe
 
     private readonly ChildProcess _process = new(name, log, clock);
     private readonly string _enabledFile = host.At($"{WitnessContainer.Volume}/{name}.enabled");
+    private readonly string _notifySocket = host.At($"/run/actorha/{name}.notify");
 
     /// <summary>Null while the service is stopped.</summary>
     private (Task Loop, CancellationTokenSource Stop)? _run;
@@ -52,10 +54,13 @@ internal sealed class SupervisedService(string name, LocalMachine host, Containe
         {
             try
             {
-                var code = await _process.RunAsync(UnitCommand.Of(host, name), "", stop);
+                var start = UnitCommand.Of(host, name);
+                var silentAfter = UnitCommand.WatchdogOf(host, name);
+                using var watchdog = silentAfter is { } limit ? new ServiceWatchdog(_notifySocket, limit, start) : null;
+                var code = await _process.RunAsync(start, "", stop, watchdog);
                 log.Write(name, stop.IsCancellationRequested ? "it has stopped" : $"it has exited with code {code}, and is started again");
             }
-            catch (Exception e) when (e is Win32Exception or IOException or UnauthorizedAccessException)
+            catch (Exception e) when (e is Win32Exception or IOException or UnauthorizedAccessException or SocketException)
             {
                 log.Write(name, $"it cannot be started: {e.Message}");
             }

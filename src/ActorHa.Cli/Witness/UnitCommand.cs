@@ -13,7 +13,7 @@ internal static class UnitCommand
     /// <exception cref="IOException">The unit or its environment file cannot be read.</exception>
     public static ProcessStartInfo Of(LocalMachine host, string service)
     {
-        var unit = Assignments(File.ReadAllText(host.At($"{Folder}/{service}.service"))).ToLookup(each => each.Key, each => each.Value);
+        var unit = Read(host, service);
         var words = unit["ExecStart"].Single().Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var start = new ProcessStartInfo(words[0], words[1..]);
         start.Environment.Remove(WitnessContainer.TokenVariable);
@@ -21,6 +21,14 @@ internal static class UnitCommand
         foreach (var (name, value) in unit["Environment"].Concat(fromFiles).SelectMany(Assignments)) start.Environment[name] = value;
         return start;
     }
+
+    /// <summary>The unit's <c>WatchdogSec</c>, in plain seconds; null if it has none.</summary>
+    /// <exception cref="IOException">The unit cannot be read.</exception>
+    public static TimeSpan? WatchdogOf(LocalMachine host, string service) =>
+        int.TryParse(Read(host, service)["WatchdogSec"].LastOrDefault(), out var seconds) ? TimeSpan.FromSeconds(seconds) : null;
+
+    private static ILookup<string, string> Read(LocalMachine host, string service) =>
+        Assignments(File.ReadAllText(host.At($"{Folder}/{service}.service"))).ToLookup(each => each.Key, each => each.Value);
 
     private static IEnumerable<KeyValuePair<string, string>> Assignments(string text) => text.ReplaceLineEndings("\n")
         .Replace("\\\n", " ", StringComparison.Ordinal)

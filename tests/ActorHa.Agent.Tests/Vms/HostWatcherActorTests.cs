@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using ActorHa.Agent.Actors;
 using ActorHa.Agent.Tests.Observing;
 using ActorHa.Agent.Vms;
+using ActorHa.Agent.Watching;
 using ActorHa.Core;
 using ActorHa.Ports;
 using ActorHa.TestKit;
@@ -46,6 +47,23 @@ public sealed class HostWatcherActorTests
         // What it saw is old: the next one follows at once.
         await Searched(hypervisor, 2);
         Assert.True((await quorum.NextAsync<HostHealthReported>()).Well);
+    }
+
+    [Fact]
+    public async Task A_scan_that_is_late_for_lack_of_a_processor_is_not_blamed_on_the_hypervisor()
+    {
+        var time = new FakeTimeProvider();
+        await using var hypervisor = new Stuck();
+        using var stage = new ActorTestBed(time);
+        var quorum = stage.CreateTestProbe("quorum");
+        var processor = new ProcessorShortage(new("applejack"));
+        processor.Note(passed: TimeSpan.FromSeconds(1), waited: TimeSpan.FromSeconds(1));
+        stage.Start(Props.Create(() => new HostWatcherActor(OpenGate.For(hypervisor), quorum, new ListLogger(), null, processor)), "host")
+            .Tell(new ScanVmsNow());
+        await Searched(hypervisor, 1);
+
+        time.Advance(TimeSpan.FromSeconds(2));
+        Assert.StartsWith("the agent waits for a processor", (await quorum.NextAsync<HostHealthReported>()).Detail);
     }
 
     [Fact]

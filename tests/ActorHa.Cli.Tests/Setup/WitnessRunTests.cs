@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Runtime.Versioning;
 using ActorHa.Cli.Witness;
 using ActorHa.Setup.Services;
@@ -82,6 +83,21 @@ public sealed class WitnessRunTests : IDisposable
         await _stop.CancelAsync();
         await run;
         Assert.Throws<IOException>(() => Services.Restart(Etcd, waits: true));
+    }
+
+    [NeedsFact("sh")]
+    public async Task An_agent_that_stops_notifying_is_killed_and_started_again()
+    {
+        File.AppendAllText(_machine.Host.At($"{UnitCommand.Folder}/{Agent}.service"), "WatchdogSec=1\n");
+        _machine.With("/service", "echo notifies $NOTIFY_SOCKET\nexec sleep 300\n").With($"/data/{Agent}.enabled", "").Found();
+        var run = RunAsync();
+        var path = _machine.Host.At($"/run/actorha/{Agent}.notify");
+        await AwaitLogAsync($"notifies {path}");
+        using var agent = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        agent.SendTo("WATCHDOG=1"u8, new UnixDomainSocketEndPoint(path));
+        await AwaitLogAsync("it has exited with code 137, and is started again");
+        await _stop.CancelAsync();
+        Assert.Equal(ExitCodes.Ok, await run);
     }
 
     [NeedsFact("sh")]

@@ -136,8 +136,5 @@ public sealed class NewWatchdogSite : SiteUnderTest
         BmcsDieWithHosts = true,
         DirectLink = true,
         DrilledWatchdogs = ["applejack"],
-        // A new agent must feed within 10 s. Unlike the package's, this one is not precompiled, and shares its processors with all
-        // members and their guests. So it gets a higher priority, which the unit does not give it.
-        AgentCommand = $"sh -c 'echo -10 >/proc/self/autogroup; exec nice -n -10 {site.AgentCommand}'",
     };
 }

@@ -24,6 +24,7 @@ internal sealed class EtcdMtuProbe : IDisposable
     private readonly Uri _address;
     private readonly Func<HttpClient> _connect;
     private HttpClient _http;
+    private bool _wasLostInLastRound;
 
     /// <summary>Creates the probe without connecting.</summary>
     public EtcdMtuProbe(EtcdEndpoint peer, EtcdTls? tls)
@@ -51,11 +52,15 @@ internal sealed class EtcdMtuProbe : IDisposable
     /// <summary>Small packets arrive there, large ones do not.</summary>
     public bool LosesLarge { get; private set; }
 
-    /// <summary>Probes once. A loss is reported only if it repeats on a new connection.</summary>
+    /// <summary>
+    /// Probes once. A loss is reported only if it repeats on a new connection, and in the next round. One round looks the same if either
+    /// member stands still during the large requests, and resumes before the small one.
+    /// </summary>
     public async Task TryAsync(CancellationToken cancel)
     {
-        if (await IsLargeLostAsync(cancel) && await IsLostOnNewConnectionAsync(cancel)) LosesLarge = await IsSmallHeardAsync(cancel);
-        else LosesLarge = false;
+        var isLost = await IsLargeLostAsync(cancel) && await IsLostOnNewConnectionAsync(cancel) && await IsSmallHeardAsync(cancel);
+        LosesLarge = isLost && _wasLostInLastRound;
+        _wasLostInLastRound = isLost;
     }
 
     /// <inheritdoc/>
