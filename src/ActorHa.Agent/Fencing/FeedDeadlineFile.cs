@@ -46,7 +46,8 @@ public sealed class FeedDeadlineFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            if (PermitsMoreThan(order)) throw new IOException($"the deadline in {_path} can be neither lowered nor removed: {e.Message}", e);
+            if (PermitsMoreThan(order))
+                throw new IOException($"the deadline in {_path} can be neither lowered nor removed: {e.Message}", e);
         }
     }
 

@@ -43,6 +43,7 @@ public static class DecisionModule
         {
             CanMigrate = agent.Hypervisor is not null,
             Keys = agent.Keys,
+            InheritedFeedUntil = watchdog?.InheritedFeedUntil,
             OtherAuthority = new MemberRecords(agent.Settings.StateDir).OtherAuthority,
         };
         var engine = new DecisionEngine(view, seen.Read());
