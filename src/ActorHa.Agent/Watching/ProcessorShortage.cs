@@ -6,15 +6,19 @@ namespace ActorHa.Agent.Watching;
 /// <summary>Says whether this agent is short of processor time. One thread notes its waits, and any thread may ask.</summary>
 public sealed class ProcessorShortage(MemberName self)
 {
-    /// <summary>An agent's start, or that of a few guests, makes it wait for less than this.</summary>
+    /// <summary>The start of a few guests makes the agent wait for less than this.</summary>
     private static readonly TimeSpan AlarmAfter = TimeSpan.FromSeconds(10);
 
     /// <summary>Longer than the checks take to recover from the timeouts that the shortage has caused.</summary>
     private static readonly TimeSpan AlarmLasts = TimeSpan.FromMinutes(1);
 
+    /// <summary>A starting agent wants a whole processor, so it waits on any busy host. That raises no alarm.</summary>
+    private static readonly TimeSpan Startup = TimeSpan.FromMinutes(1);
+
     /// <summary>The time with a shortage less the time without one, between zero and <see cref="AlarmAfter"/>.</summary>
     private TimeSpan _balance;
     private TimeSpan _alarmLeft;
+    private TimeSpan _uptime;
     private volatile bool _isRecent;
     private volatile bool _isLasting;
 
@@ -45,7 +49,9 @@ public sealed class ProcessorShortage(MemberName self)
     {
         var isShort = waited >= passed / 2;
         _balance = Clamp(isShort ? _balance + passed : _balance - passed, AlarmAfter);
-        _alarmLeft = _balance == AlarmAfter ? AlarmLasts : Clamp(_alarmLeft - passed, AlarmLasts);
+        _uptime += passed;
+        var isAlarming = _balance == AlarmAfter && _uptime > Startup;
+        _alarmLeft = isAlarming ? AlarmLasts : Clamp(_alarmLeft - passed, AlarmLasts);
         _isRecent = _balance > TimeSpan.Zero;
         _isLasting = _alarmLeft > TimeSpan.Zero;
         return isShort ? Clamp(waited, passed) : TimeSpan.Zero;

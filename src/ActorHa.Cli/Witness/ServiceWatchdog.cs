@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace ActorHa.Cli.Witness;
 
-/// <summary>Finds a service of the container that hangs, as systemd does with <c>WatchdogSec</c>: it no longer sends notifications.</summary>
+/// <summary>Detects that a service of the container hangs, as systemd's <c>WatchdogSec</c> does: its notifications end.</summary>
 internal sealed class ServiceWatchdog : IDisposable
 {
     /// <summary>systemd's default for <c>TimeoutStartSec</c>.</summary>

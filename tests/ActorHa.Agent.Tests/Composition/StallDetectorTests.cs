@@ -48,6 +48,15 @@ public sealed class StallDetectorTests
     }
 
     [Fact]
+    public void A_shortage_raises_the_alarm_only_after_the_agents_first_minute()
+    {
+        Wait(0.9, seconds: 60);
+        Assert.Empty(_processor.Alarms);
+        Wait(0.9, seconds: 1);
+        Assert.NotEmpty(_processor.Alarms);
+    }
+
+    [Fact]
     public void The_wait_is_that_of_the_thread_that_waited_longest()
     {
         using var threads = new TempFolder();
