@@ -9,6 +9,11 @@ namespace ActorHa.FaultyAgent;
 /// </summary>
 public sealed class LabWatchdogDevice(string socket) : IWatchdogDevice
 {
+    /// <summary>Begins the line of the agent's log that gives its processor time until then, in seconds.</summary>
+    public const string FirstFeeding = "processor time until the first feeding: ";
+
+    private static bool _hasFed;
+
     private Socket? _socket;
     private StreamReader? _reader;
     private bool _open;
@@ -42,7 +47,13 @@ public sealed class LabWatchdogDevice(string socket) : IWatchdogDevice
     public void SetTimeout(TimeSpan timeout) => Must($"timeout {(int)timeout.TotalSeconds}");
 
     /// <inheritdoc/>
-    public void Feed() => Must("feed");
+    public void Feed()
+    {
+        Must("feed");
+        if (Interlocked.Exchange(ref _hasFed, true)) return;
+        var used = Environment.CpuUsage.TotalTime;
+        Console.WriteLine($"{FirstFeeding}{used.TotalSeconds:0.00}");
+    }
 
     /// <inheritdoc/>
     public bool Release() => _socket is null;

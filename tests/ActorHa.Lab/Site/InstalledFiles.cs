@@ -30,6 +30,8 @@ public sealed class InstalledFiles(SiteDescription site, LabPaths paths)
             var dropIn = DropIn(service["actorha-".Length..], paths.Logs(member.Name));
             File.WriteAllText(Path.Combine(units, $"{service}.service.d", "lab.conf"), dropIn);
         }
+        if (site.DrilledWatchdogs.Count > 0)
+            File.WriteAllText(Path.Combine(units, "actorha-agent.service.d", "lab-watchdog.conf"), WatchdogDropIn(member));
         if (member.Slot is null) return;
         File.WriteAllText(Path.Combine(unitFolder, "actorha-storage.service"), SiteFiles.Resource("actorha-storage.service"));
         foreach (var unit in (string[])["actorha-evacuate.service", "actorha-update.service"])
@@ -58,6 +60,15 @@ public sealed class InstalledFiles(SiteDescription site, LabPaths paths)
     // The journal of systemd does not run here; the lab finds a service's process by its file.
     private static string DropIn(string name, string logs) =>
         $"[Service]\nStandardOutput=append:{logs}/{name}.log\nStandardError=inherit\nExecStartPost=+/bin/sh -c 'echo $MAINPID >/{HostProcesses.InitDirectory}/{name}.pid'\n";
+
+    /// <summary>The shipped agent cannot use the lab's watchdog, so the unit runs <see cref="SiteDescription.AgentCommand"/>.</summary>
+    private string WatchdogDropIn(MemberDescription member) => $"""
+        [Service]
+        Environment="LAB_HOME={paths.Home(member.Name)}" "PATH={Environment.GetEnvironmentVariable("PATH")}"
+        ExecStart=
+        ExecStart=/bin/sh {paths.Etc(member.Name)}/start-agent
+
+        """;
 
     /// <summary>The example, with this member's values.</summary>
     private string EtcdEnvironment(MemberDescription member)

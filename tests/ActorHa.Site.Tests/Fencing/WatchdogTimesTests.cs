@@ -1,6 +1,8 @@
+using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
 using ActorHa.Configuration;
+using ActorHa.FaultyAgent;
 using ActorHa.Lab;
 using Xunit.Abstractions;
 
@@ -10,7 +12,16 @@ namespace ActorHa.Site.Tests;
 [Trait("Length", "Long")]
 public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper output) : SiteTests<NewWatchdogSite>(site, output)
 {
-    private const string Host = "applejack";
+    private const string Host = "applejack", Other = "rainbowdash";
+
+    /// <summary>Kills the agent $1, whose file is $2, and lets the next one run only for $3 % of each 200 ms, for 30 s.</summary>
+    private const string SlowRestart = """
+        end=$((SECONDS + 30)) on=$(printf '0.%03d' $(($3 * 2))) off=$(printf '0.%03d' $((200 - $3 * 2)))
+        kill -KILL "$1"
+        until next=$(pgrep -n -f -- "--config $2\$") && [ "$next" != "$1" ]; do [ $SECONDS -lt $end ] || exit 1; sleep 0.02; done
+        while [ $SECONDS -lt $end ] && kill -STOP "$next"; do sleep "$off"; kill -CONT "$next"; sleep "$on"; done
+        exit 0
+        """;
 
     /// <summary>Longer than the short <c>feed-for</c> and the timeout together.</summary>
     private static readonly TimeSpan UntilAReset = TimeSpan.FromSeconds(20);
@@ -18,13 +29,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
     [SiteFact]
     public async Task With_a_second_link_only_a_pulled_cord_fails_over_and_after_the_short_wait()
     {
-        var lab = new SiteDescription();
-        await ConfigureAsync($$"""
-            cluster.links.direct { applejack = "{{lab.DirectAddress(Host)}}", rainbowdash = "{{lab.DirectAddress("rainbowdash")}}" }
-            """);
-        await UntilAsync("the direct link to be up", async () =>
-            (await Running.StatusAsync(Host))?.Links?.Contains(new("direct", "rainbowdash", true, false)) == true);
-
+        await ConfigureSecondLinkAsync();
         await SurvivesAsync("a restart of the switch", RestartSwitchAsync);
         await SurvivesAsync("a crash of its agent", () => Lab.KillAsync(Host, "agent"));
         await SurvivesAsync("a stall of 5 s", async () =>
@@ -39,9 +44,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
     [SiteFact]
     public async Task With_one_link_a_minute_without_a_majority_resets_nobody_and_a_pulled_cord_fails_over()
     {
-        await ConfigureAsync("");
-        await UntilAsync("the watchdog to be armed with the long time", async () =>
-            (await EventsAsync(Host)).Any(e => e is { Name: "WatchdogArmed", Host: Host }));
+        await ConfigureOneLinkAsync();
         await SurvivesAsync("60 s without a majority", RestartSwitchAsync);
         await PullCordAsync("one link", goalSeconds: 100);
     }
@@ -58,6 +61,93 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
         await UntilAsync("the new agent to hold the timer", async () => await AskTimerAsync("open") == "busy");
         Assert.NotEmpty(await VmProcessesAsync(Host));
         await RenewAsync();
+    }
+
+    [SiteFact]
+    public async Task Two_minutes_without_etcd_on_both_hosts_reset_nobody()
+    {
+        string[] hosts = [Host, Other];
+        await ConfigureSecondLinkAsync();
+        await Site.MoveAsync("mail", Other);
+        await AwaitArmedAsync();
+        await UntilAsync($"{Other} to be armed", async () =>
+            (await EventsAsync(Other)).Any(e => e is { Name: "WatchdogArmed", Host: Other }));
+        var before = await BootsAsync();
+
+        foreach (var host in hosts) await Lab.AskAsync("inside", host, "systemctl", "stop", "actorha-etcd");
+        await UntilAsync("the quorum to be lost", async () => await Running.StatusAsync(Host) is { Quorate: false });
+        await HoldsForAsync(TimeSpan.FromMinutes(2), "no host is reset", async () => await BootsAsync() == before);
+        Assert.DoesNotContain((await Lab.StatusAsync()).Hosts, host => hosts.Contains(host.Name) && host.Process("etcd") is not null);
+        foreach (var host in hosts) await Lab.AskAsync("inside", host, "systemctl", "start", "--no-block", "actorha-etcd");
+
+        await Running.AwaitReadyAsync(Say, TimeSpan.FromMinutes(2));
+        Assert.Equal(before, await BootsAsync());
+        Assert.DoesNotContain(await EventsAsync("witness"), e => e.Name == "WatchdogDisarmed");
+        await NobodyFencedAsync();
+        await EndAsync();
+    }
+
+    [SiteFact]
+    public async Task With_one_link_a_new_agent_that_gets_15_percent_of_the_time_feeds_before_the_reset()
+    {
+        await ConfigureOneLinkAsync();
+        Assert.True(await SurvivesSlowRestartAsync(percent: 15));
+        await NobodyFencedAsync();
+        await EndAsync();
+    }
+
+    /// <summary>The inherited deadline is only seconds away here, so the new agent must soon get a permission of its own.</summary>
+    [SiteFact]
+    public async Task With_a_second_link_a_new_agent_needs_a_larger_share_of_the_time()
+    {
+        int[] shares = [60, 45, 35, 25, 15];
+        await ConfigureSecondLinkAsync();
+        var survived = 0;
+        while (survived < shares.Length && await SurvivesSlowRestartAsync(shares[survived])) survived++;
+        Assert.NotEqual(0, survived);
+        Report($"with a second link, the smallest share of {string.Join(", ", shares)} % that was enough: {shares[survived - 1]} %");
+        await RenewAsync();
+    }
+
+    private async Task<bool> SurvivesSlowRestartAsync(int percent)
+    {
+        await Running.AwaitReadyAsync(Say, TimeSpan.FromMinutes(2));
+        await AwaitArmedAsync();
+        var before = await BootsAsync();
+        var agent = (await Lab.StatusAsync())[Host].Process("agent")!.Pid;
+        var file = Path.Combine(Site.Paths.Etc(Host), "actorha.conf");
+        using var restart = Process.Start("bash", ["-c", SlowRestart, "slow-restart", $"{agent}", file, $"{percent}"]);
+        await restart.WaitForExitAsync();
+        Assert.Equal(0, restart.ExitCode);
+
+        var hasSurvived = await BootsAsync() == before;
+        var log = await File.ReadAllLinesAsync(Path.Combine(Site.Paths.Logs(Host), "agent.log"));
+        var feeding = log.Last(line => line.StartsWith(LabWatchdogDevice.FirstFeeding, StringComparison.Ordinal));
+        Report(hasSurvived ? $"a new agent with {percent} % of the time: {feeding} s" : $"a new agent with {percent} % of the time: reset");
+        return hasSurvived;
+    }
+
+    private async Task<(string, string)> BootsAsync()
+    {
+        var lab = await Lab.StatusAsync();
+        return (lab[Host].BootId, lab[Other].BootId);
+    }
+
+    private async Task ConfigureOneLinkAsync()
+    {
+        await ConfigureAsync("");
+        await UntilAsync("the watchdog to be armed with the long time", async () => await AwaitArmedAsync() > 65);
+    }
+
+    private async Task ConfigureSecondLinkAsync()
+    {
+        var lab = new SiteDescription();
+        await ConfigureAsync($$"""
+            cluster.links.direct { applejack = "{{lab.DirectAddress(Host)}}", rainbowdash = "{{lab.DirectAddress(Other)}}" }
+            """);
+        await UntilAsync("the direct link to be up", async () =>
+            (await Running.StatusAsync(Host))?.Links?.Contains(new("direct", Other, true, false)) == true);
+        await UntilAsync("the watchdog to be armed with the short time", async () => await AwaitArmedAsync() < 65);
     }
 
     private async Task<string?> AskTimerAsync(string word)
@@ -125,16 +215,30 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
     }
 }
 
-/// <summary>BMCs that die with their hosts, a drilled watchdog under the guests, and a direct cable that is not configured yet.</summary>
+/// <summary>
+/// The project's units, BMCs that die with their hosts, drilled watchdogs, and a direct cable that is not configured yet. The agent is that
+/// of the package in <c>ACTORHA_PACKAGE</c>. Without one it is not precompiled, and starts more slowly.
+/// </summary>
 public sealed class NewWatchdogSite : SiteUnderTest
 {
     protected override string Agent => Path.Combine(AppContext.BaseDirectory, "actorha-faulty-agent.dll");
 
     protected override SiteDescription Describe(SiteDescription site) => site with
     {
+        Systemd = true,
         Device = "redfish",
         BmcsDieWithHosts = true,
         DirectLink = true,
-        DrilledWatchdogs = ["applejack"],
+        DrilledWatchdogs = ["applejack", "rainbowdash"],
+        AgentCommand = PackageTests.Package is { } package ? PackagedAgent(package) : site.AgentCommand,
     };
+
+    private string PackagedAgent(string package)
+    {
+        var root = Path.GetFullPath(Path.Combine(Needs.Artifacts!, "..", "unpacked"));
+        using var unpacking = Process.Start("dpkg-deb", ["-x", package, root]);
+        unpacking.WaitForExit();
+        Assert.Equal(0, unpacking.ExitCode);
+        return $"env DOTNET_STARTUP_HOOKS={Agent} {root}/usr/lib/actorha/actorha-agent --config {{etc}}/actorha.conf";
+    }
 }

@@ -6,12 +6,11 @@ namespace ActorHa.Site.Tests;
 
 /// <summary>A member of 0.5.0 knows neither <c>feed-for</c> nor a device that stays open, and must still wait long enough.</summary>
 [Trait("Length", "Long")]
-public sealed class WatchdogUpgradeTests(OlderSurvivorSite site, ITestOutputHelper output) : SiteTests<OlderSurvivorSite>(site, output)
+public sealed class WatchdogUpgradeTests(SurvivorWithoutFeedForSite site, ITestOutputHelper output)
+    : OlderSurvivorTestBase<SurvivorWithoutFeedForSite>(site, output)
 {
-    private const string Host = "applejack", Survivor = "rainbowdash";
-
     [MixedSiteTheory]
-    [InlineData(OlderSurvivorSite.Release)]
+    [InlineData("0.5.0")]
     public async Task An_older_survivor_waits_longer_than_a_new_host_lives(string release)
     {
         var longer = $"\ncluster.hosts.{Host}.watchdog {{ feed-for = 65s, takeover-within = 127s }}\n";
@@ -21,10 +20,35 @@ public sealed class WatchdogUpgradeTests(OlderSurvivorSite site, ITestOutputHelp
         Say(answer.Because);
         Assert.False(answer.Accepted);
         Assert.All(["feed-for", Survivor, release], word => Assert.Contains(word, answer.Because));
+        await CutOffAsync(release, Core.WatchdogTiming.Wait(new Core.Timers().QuorumTimeout, TimeSpan.FromSeconds(10)));
+    }
+}
 
+/// <summary>A member of 0.6.0 knows nothing of feeding on echoes or on an inherited deadline, and must still wait long enough.</summary>
+[Trait("Length", "Long")]
+public sealed class EchoWatchdogUpgradeTests(SurvivorWithoutEchoesSite site, ITestOutputHelper output)
+    : OlderSurvivorTestBase<SurvivorWithoutEchoesSite>(site, output)
+{
+    [MixedSiteTheory]
+    [InlineData("0.6.0")]
+    public Task An_older_survivor_waits_longer_than_a_new_host_lives_whose_agent_is_restarted(string release) => CutOffAsync(
+        release,
+        Core.WatchdogTiming.Wait(new Core.Timers().QuorumTimeout, TimeSpan.FromSeconds(10), staysOpen: true),
+        afterTheCut: () => Lab.KillAsync(Host, "agent"));
+}
+
+public abstract class OlderSurvivorTestBase<TSite>(TSite site, ITestOutputHelper output) : SiteTests<TSite>(site, output)
+    where TSite : OlderSurvivorSite
+{
+    protected const string Host = "applejack", Survivor = "rainbowdash";
+
+    /// <summary>Cuts the new host off. The older one must wait beyond its reset, and beyond the longest time that it may live.</summary>
+    protected async Task CutOffAsync(string release, TimeSpan longestLife, Func<Task>? afterTheCut = null)
+    {
         var boot = (await Lab.StatusAsync())[Host].BootId;
         await Lab.ChassisAsync("silent", "on");
         var fault = await Lab.IsolateAsync(Host, alsoFromChassis: true);
+        if (afterTheCut is not null) await afterTheCut();
         await UntilAsync($"the watchdog to reset {Host}", async () => (await Lab.StatusAsync())[Host].BootId != boot);
         var livedMs = ActorHa.Lab.Guests.LabClock.Now - fault.AtMs;
         var recovery = await RecoveredAsync(fault, TimeSpan.FromMinutes(3));
@@ -32,25 +56,26 @@ public sealed class WatchdogUpgradeTests(OlderSurvivorSite site, ITestOutputHelp
 
         var proof = Assert.Single(await HistoryAsync(), entry => entry.Command == "watchdog-expired");
         Assert.StartsWith(Survivor, proof.Who);
-        var longestLife = Core.WatchdogTiming.Wait(new Core.Timers().QuorumTimeout, TimeSpan.FromSeconds(10));
         Assert.True(recovery.Proven > Math.Max(livedMs, longestLife.TotalMilliseconds), $"{recovery}");
         Assert.True((await Lab.RefereeAsync()).Clean);
         Site.IsUnfinished = false;
     }
 }
 
-/// <summary>applejack has today's agent and a drilled watchdog. rainbowdash has a released agent, which cannot use the lab's.</summary>
-public sealed class OlderSurvivorSite : SiteUnderTest
-{
-    public const string Release = "0.5.0";
+public sealed class SurvivorWithoutFeedForSite() : OlderSurvivorSite("0.5.0");
 
+public sealed class SurvivorWithoutEchoesSite() : OlderSurvivorSite("0.6.0");
+
+/// <summary>applejack has today's agent and a drilled watchdog. rainbowdash has a released agent, which cannot use the lab's.</summary>
+public abstract class OlderSurvivorSite(string release) : SiteUnderTest
+{
     protected override string Agent => LinkOf("{host}");
 
     protected override string? Missing => ReleasedVersion.Missing;
 
     protected override SiteDescription Describe(SiteDescription site)
     {
-        var older = Path.Combine(ReleasedVersion.Programs(Release), "actorha-agent.dll");
+        var older = Path.Combine(ReleasedVersion.Programs(release), "actorha-agent.dll");
         var today = Path.Combine(AppContext.BaseDirectory, "actorha-faulty-agent.dll");
         Directory.CreateDirectory(Path.GetDirectoryName(Agent)!);
         foreach (var member in site.Members)
