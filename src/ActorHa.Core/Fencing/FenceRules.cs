@@ -250,7 +250,7 @@ internal static class FenceRules
                 Raise(AlarmKind.LinkBroken, $"{host} is heard by others, but not by {v.Self}: the link between them is broken");
                 break;
             case Verdict.Degraded:
-                Raise(AlarmKind.Degraded, $"{host} reports that it is unhealthy: its hypervisor does not answer");
+                Raise(AlarmKind.Degraded, $"{host} reports that it is unhealthy: its search for VM processes fails or is late");
                 break;
         }
 
