@@ -143,7 +143,7 @@ internal sealed class SingleWriterAudit(WorldModel world) : GuaranteeAudit(world
         var (vm, disks) = (process.Vm, World.Storage.DisksOf(process));
         foreach (var host in World.Hosts)
             foreach (var other in host.Machine.Processes.Where(other => other.Guest != process.Guest && other.Guest.IsExecuting))
-                if ((other.Vm == vm || HasADiskName(other.Guest)) && Counts(host))
+                if ((HasADiskName(other.Guest) || IsOfThisVm(other)) && Counts(host))
                     Found($"{other.Vm} on {host.Name}", other.Guest.KnownAt, Exemption.GuestNotYetSeen);
         foreach (var other in World.Inventory.Unmanaged)
         {
@@ -156,6 +156,9 @@ internal sealed class SingleWriterAudit(WorldModel world) : GuaranteeAudit(world
             Found($"{outside.Vm} outside the cluster", outside.Guest.KnownAt, Exemption.DepartureNotSeen);
 
         bool HasADiskName(SimGuest other) => other.Disks?.Names.Any(disks.Has) == true;
+
+        bool IsOfThisVm(SimProcess other) =>
+            other.Vm == vm && !Exempt(Exemption.PlainQemuRanBefore, Audit.Responsibility.RanBeforeItsVm(other.Guest));
 
         bool Counts(SimMember host) => !Exempt(Exemption.WronglyConfirmedOff, Audit.Responsibility.IsWronglyConfirmed(host.Machine));
 

@@ -6,6 +6,7 @@ namespace ActorHa.World;
 public sealed class Responsibility(WorldModel world) : AuditPart(world)
 {
     private readonly HashSet<(MemberName Host, BootId Boot)> _wronglyConfirmed = [];
+    private readonly HashSet<SimGuest> _ranBeforeItsVm = [];
 
     /// <summary>Whether a person has confirmed this boot as off while it was running.</summary>
     public bool IsWronglyConfirmed(SimMachine machine) => _wronglyConfirmed.Contains((machine.Name, machine.Boot));
@@ -13,6 +14,9 @@ public sealed class Responsibility(WorldModel world) : AuditPart(world)
     /// <summary>Whether the journal takes this process on this host for the VM.</summary>
     internal static bool IsTheOwners(ClusterState s, MemberName host, SimProcess process) =>
         s.Owns(host, process.Vm) && (process.Epoch == s.Vm(process.Vm).Epoch || process.Pid == s.Vm(process.Vm).Adopted);
+
+    /// <summary>Whether this guest was running when a plain QEMU VM of its name was added. Only a disk ties it to that VM.</summary>
+    internal bool RanBeforeItsVm(SimGuest guest) => _ranBeforeItsVm.Contains(guest);
 
     /// <summary>Whether the guarantees cover a guest that begins to run.</summary>
     internal bool Covers(SimMachine machine, SimProcess process) =>
@@ -62,6 +66,8 @@ public sealed class Responsibility(WorldModel world) : AuditPart(world)
 
     private void DisownPlainQemu(ClusterConfig config)
     {
+        var processes = World.Members.SelectMany(member => member.Machine.Processes);
+        _ranBeforeItsVm.UnionWith(processes.Where(RanBefore).Select(process => process.Guest));
         foreach (var member in World.Members) member.Machine.Disown(process => Exempt(Exemption.PlainQemuRanBefore, RanBefore(process)));
 
         bool RanBefore(SimProcess process) => process.ByRight && config.Vms.GetValueOrDefault(process.Vm)?.HasOtherStarters == false;
