@@ -22,7 +22,7 @@ public sealed class SmartPlugTests
         await using var bench = new HttpDeviceBench(driver);
         bench.Device.Blade.CutPower();
         Assert.Equal(Power.NoLoad, await bench.PowerAsync());
-        Assert.True(await bench.CheckAsync() is { Ready: false, Shown: Power.Off });
+        Assert.True(await bench.CheckAsync() is { Ready: false, Shown: Power.NoLoad });
     }
 
     [Theory]
