@@ -15,6 +15,7 @@ public static class Catalogue
         .. VmFaults.All,
         .. OperatorFaults.All,
         .. WatchdogFaults.All,
+        DisputeFault.Kind,
         .. StoreFaults.All,
         .. PeopleFaults.All,
         .. DiskFaults.All,

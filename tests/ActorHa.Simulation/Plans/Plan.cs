@@ -106,6 +106,7 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
         if (new Random(seed ^ 0x48a6d) is var rules && rules.Next(3) == 0) variant = variant with { Rules = rules.Next() };
         variant = variant with { Timers = SiteTimers.Draw(new Random(seed ^ 0x29d47), variant.Watchdogs is not null) };
         faults.AddRange(WatchdogFaults.Draw(own, variant.Watchdogs?.Level ?? WatchdogLevel.None, within));
+        if (variant.Watchdogs is not null) faults.AddRange(DisputeFault.Draw(new Random(seed ^ 0x59e43), within));
         faults.AddRange(VmFaults.Draw(new Random(seed ^ 0x6b21), within));
         faults.AddRange(JournalFaults.Draw(new Random(seed ^ 0x1f0d5), within));
         faults.AddRange(JournalFaults.DrawOutage(new Random(seed ^ 0x5a0c3), within));
