@@ -118,6 +118,7 @@ public readonly record struct NewestData(bool? IsThere, string Reason)
         var other = report.OtherThan.IsEmpty ? null : used.Identities.FirstOrDefault(disk => report.OtherThan.Has(disk.Id));
         if (used.Host == host)
             return other is null || used.IsAccepted ? Yes : No($"{other.Name} on {host} is no longer the disk that it was ({other.Id})");
+        if (used.IsAccepted) return No($"an operator has chosen the disks on {used.Host}");
         if (other is not null) return No($"{host} lacks the {other.Name} that {used.Host} has (its own is another disk of the same name)");
         if (used.Doubts.IsEmpty && report.Doubts.IsEmpty) return Yes;
 

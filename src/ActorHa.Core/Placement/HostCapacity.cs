@@ -45,7 +45,7 @@ public static class HostCapacity
         Listed(s, vm).Where(host => DiskAccess.HasData(s, vm, host));
 
     /// <summary>The hosts that a configured VM may run on, whichever of them has its data.</summary>
-    private static ImmutableArray<MemberName> Listed(ClusterState s, VmName vm)
+    internal static ImmutableArray<MemberName> Listed(ClusterState s, VmName vm)
     {
         var (config, state) = (s.Config.Vms[vm], s.Vm(vm));
         // The host with the VM's local disk counts even if the VM's list does not name it.

@@ -117,7 +117,10 @@ public static class DiskClaims
             return Decision.Refused($"nothing is recorded of the disks of {vm}: use actorha vm start {vm}");
         if (s.PhaseOf(vm) is VmPhase.Active or VmPhase.Stopping || (s.IsOwned(vm) && !s.Owns(host, vm)))
             return Decision.Refused($"{vm} is on {s.Vm(vm).Owner!.Host}: first run actorha vm stop {vm}");
-        var isAccepted = !storage.Identities.IsEmpty && s.AllHave(Feature.AcceptedDisks);
+        if (HostCapacity.Listed(s, vm) is var listed && !listed.Contains(host))
+            return Decision.Refused($"{vm} cannot start on {host}: it runs only on {string.Join(" or ", listed)}");
+
+        var isAccepted = s.AllHave(Feature.AcceptedDisks);
         List<Event> events =
         [
             new VmStorageRecorded(vm, storage with { Host = host, IsAccepted = isAccepted }),

@@ -54,7 +54,7 @@ internal sealed class DiskHandOvers
         var identities = records.SelectMany(record => record.Identities).Where(disk => disks.Has(disk.Name));
         var doubts = records.SelectMany(record => record.Doubts).Where(disk => disks.Has(disk.Name));
         var replicas = _s.Vm(vm).Storage?.Replicas ?? DiskSet.Empty;
-        Replace(vm, new(newest.Host, [.. identities], replicas) { Doubts = [.. doubts] });
+        Replace(vm, new(newest.Host, [.. identities], replicas) { Doubts = [.. doubts], IsAccepted = newest.IsAccepted });
     }
 
     /// <summary>Gives a VM a new record. Its process keeps its old disks, on which no other VM may start under a second name.</summary>

@@ -19,7 +19,7 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
     [Since("0.5.0")]
     public ImmutableArray<DiskIdentity> FormerIdentities { get; init; } = [];
 
-    /// <summary>An operator has accepted whatever disks <see cref="Host"/> has. That holds until the VM starts on them.</summary>
+    /// <summary>An operator has chosen whatever disks <see cref="Host"/> has. The VM starts on no others until it has used them.</summary>
     [Since("0.6.0")]
     public bool IsAccepted { get; init; }
 
@@ -40,7 +40,7 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
         var replicas = new DiskSet(facts.Replicas.Select(copy => copy.Resource)).Union(before?.Replicas);
         // Another host's doubt needs a record of who has written last.
         var isNeeded = !identities.IsEmpty || !doubts.IsEmpty || !replicas.IsEmpty || !s.Vm(vm).Copies.IsEmpty;
-        return isNeeded ? new(host, identities, replicas) { Doubts = doubts, IsAccepted = staysAccepted } : null;
+        return isNeeded || staysAccepted ? new(host, identities, replicas) { Doubts = doubts, IsAccepted = staysAccepted } : null;
     }
 
     /// <summary>The record, or else one without disks that names the VM's last host; null if it has never had one.</summary>

@@ -137,6 +137,19 @@ public sealed class OrdinarySitesTests : IDisposable
     }
 
     [NeedsFact("sh")]
+    public async Task The_copy_that_an_operator_has_given_up_is_not_started()
+    {
+        await RunsAsync(Nas, Nas);
+        _site.Stop();
+        Arrange(_site.Survivor, NewNas);
+
+        _site.UseCopyOn(_site.Survivor);
+
+        Assert.Contains("an operator has chosen the disks on west", await _site.RefusalAsync(_site.Owner));
+        Assert.Null(await _site.RefusalAsync(_site.Survivor));
+    }
+
+    [NeedsFact("sh")]
     public async Task A_survivor_that_still_mounts_the_former_NAS_is_named_beforehand()
     {
         await RunsAsync(Nas, Nas);
