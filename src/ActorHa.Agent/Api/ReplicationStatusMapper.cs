@@ -16,7 +16,7 @@ public sealed class ReplicationStatusMapper(ClusterState s, View v, Func<MemberN
         if (s.Vm(name).Replication is not { } r) return vm;
         var config = s.Config.Vms[name];
         var loss = s.Config.Hosts.Keys.Where(host => config.MayRunOn(host) && r.ReportOf(s, host)?.Use >= ReplicaUse.Move)
-            .Min(host => snapshotOn(host, name)?.LossAt(r.LastWriteBy(s, r.EndIn(s)?.At ?? v.Wall)));
+            .Min(host => snapshotOn(host, name)?.LossAt(r.EndIn(s)?.At ?? v.Wall));
         var problem = ZfsReplicaHosts.WhyNoFailover(s, config, r);
         var kept =
             from host in r.Hosts

@@ -191,4 +191,7 @@ internal static partial class AgentLog
 
     [LoggerMessage(4, LogLevel.Error, "the API socket {Socket} is unavailable: {Reason}; restart the agent when there is disk space")]
     public static partial void Unheard(ILogger log, string socket, string reason);
+
+    [LoggerMessage(5, LogLevel.Warning, "held snapshots that are no longer needed could not be removed: {Reason}")]
+    public static partial void HoldsRemain(ILogger log, string reason);
 }

@@ -12,7 +12,7 @@ namespace ActorHa.Agent.Observing;
 /// </summary>
 public sealed class GatedHypervisor
     : IHypervisor, IDescribesVms, IFollowsDisks, IFollowsOperations, IMigratesVms, IObservesVms,
-        IChecksGuests, IUsesStorage, IReplicatesDisks, IHasQuorumDevice, IKnowsHostWork
+        IChecksGuests, IUsesStorage, IReplicatesDisks, IHoldsDisks, IHasQuorumDevice, IKnowsHostWork
 {
     private static readonly Task<IReadOnlyList<VmDescription>> Nothing = Task.FromResult<IReadOnlyList<VmDescription>>([]);
     private static readonly Task<ProbeAnswer> CannotCheck = Task.FromResult(new ProbeAnswer(ProbeOutcome.Unknown, "the driver cannot"));
@@ -31,6 +31,7 @@ public sealed class GatedHypervisor
     private readonly IChecksGuests? _checks;
     private readonly IUsesStorage? _storage;
     private readonly IReplicatesDisks? _replication;
+    private readonly IHoldsDisks? _holds;
     private readonly IHasQuorumDevice? _quorumDevice;
     private readonly IKnowsHostWork? _work;
 
@@ -52,6 +53,7 @@ public sealed class GatedHypervisor
         _checks = inner as IChecksGuests;
         _storage = inner as IUsesStorage;
         _replication = inner as IReplicatesDisks;
+        _holds = inner as IHoldsDisks;
         _quorumDevice = inner as IHasQuorumDevice;
         _work = inner as IKnowsHostWork;
         gate.Changed += Tell;
@@ -185,6 +187,16 @@ public sealed class GatedHypervisor
         _gate.IsOpen && _replication is not null
             ? _replication.ReplicateAsync(vm, order, cancel)
             : Task.FromResult(new ReplicationAnswer(ActionGate.Refusal));
+
+    /// <inheritdoc/>
+    public Task HoldDisksAsync(VmDefinition definition, CancellationToken cancel) =>
+        _gate.IsOpen && _holds is not null
+            ? _holds.HoldDisksAsync(definition, cancel)
+            : Task.FromException(new IOException(ActionGate.Refusal));
+
+    /// <summary>Also passes in observe mode, because it only takes back what ActorHa has done.</summary>
+    public Task EndHoldsAsync(Func<string, bool> isNeeded, CancellationToken cancel) =>
+        _holds?.EndHoldsAsync(isNeeded, cancel) ?? Task.CompletedTask;
 
     /// <inheritdoc/>
     public Task<(DeviceVote Vote, bool IsMissing)> LookAtDeviceAsync(CancellationToken cancel) =>

@@ -23,6 +23,11 @@ public sealed class VmModule
         };
         agent.Jobs.Add("storage", disks.RunAsync);
 
+        var holds = new DiskHoldKeeper(
+            self, hypervisor, () => agent.ReadModel.Confirmed, TimeProvider.System, agent.Logs.CreateLogger("agent"));
+        agent.Jobs.Add("disk holds", holds.RunAsync);
+        agent.Alarms.Add(() => holds.Alarms, AlarmTargets.People | AlarmTargets.Log | AlarmTargets.Peers);
+
         QuorumDevice = new(hypervisor, () => agent.ReadModel.Now is { } now ? (now.State, now.View) : null, agent.Commands.Tell);
         agent.Jobs.Add("quorum device", QuorumDevice.RunAsync);
 

@@ -18,6 +18,8 @@ internal static class DiskAccess
             UnwrittenCopy when !DrbdCopies.HasDiverged(s, vm, host) => Check(OldCopy, q),
             OutdatedCopy when q.VmState.Replication is { } r && (r.On(host).Outdated is not null || r.Takeover is not null) =>
                 q.Say($"may have newer data on {r.Source} than on {host}"),
+            OutdatedCopy when q.VmState.Replication?.Chosen is { } chosen => q.Say($"is to start on the copy that {chosen} has"),
+
             // An operator's own migration can copy whole disks.
             NoReplica when q is { VmState.Replication: { } r, Request: null } && ZfsReplicaHosts.WhyNot(s, q.Config, r, host) is { } why =>
                 q.Say($"has its newest data on {r.Source}, and {why}"),

@@ -28,7 +28,7 @@ public static class ZfsReplicaHosts
 
     /// <summary>Whether any replica could replace the source's disks once that is proven off.</summary>
     internal static bool CouldTakeOver(ClusterState s, VmConfig config, VmReplication r) =>
-        r.Takeover is not null || Others(s, config, r).Any(host => WhyNoTakeover(s, config, r, host) is null);
+        r.Takeover is not null || r.Chosen is not null || Others(s, config, r).Any(host => WhyNoTakeover(s, config, r, host) is null);
 
     /// <summary>Whether a host that is being shut down has yet to send a VM's last writes, or is receiving them.</summary>
     public static bool IsToSend(ClusterState s, VmName vm, MemberName host)
@@ -47,7 +47,7 @@ public static class ZfsReplicaHosts
         if (!s.IsGoingDown(r.Source) || !s.Host(r.Source).IsFit || !s.Config.Vms.TryGetValue(vm, out var config)) return null;
         if (!config.Failover || r.CompleteIn(s) is not null || r.Takeover is not null || r.On(r.Source).Failed is not null) return null;
         if (Presence.IsAnywhere(s, vm) || Presence.Of(s, vm, r.Source).IsThere != false || IsToMigrate(s, vm, r)) return null;
-        if (!s.AllHave(Feature.CompleteReplicas)) return null;
+        if (!s.AllHave(Feature.CompleteReplicas) || r.Chosen is not null) return null;
         return Others(s, config, r).Where(host => WhyNoReplica(s, config, r, host, ReplicaUse.Move) is null)
             .OrderBy(host => s.Host(host).Leaving)
             .Cast<MemberName?>()
@@ -60,12 +60,12 @@ public static class ZfsReplicaHosts
     /// <summary>Why a host could not get a VM's data; null = it could.</summary>
     internal static string? WhyNot(ClusterState s, VmConfig config, VmReplication r, MemberName host)
     {
+        if (r.ChosenIn(s) is { } chosen) return chosen == host ? null : $"an operator has chosen the copy on {chosen}";
         if (host == r.Source) return null;
         if (s.Host(r.Source).IsLiving)
             return r.On(r.Source).Failed is { Step: { Action: ReplicationAction.Migrate } step } failed && step.Peer == host
                 ? $"its last replication to {host} has failed: {failed.Reason}"
                 : WhyNoReplica(s, config, r, host, ReplicaUse.Move);
-        if (r.EndIn(s)?.AcceptedOn is { } chosen) return chosen == host ? null : $"an operator has chosen the copy on {chosen}";
         if (s.Host(r.Source).Joined == Incarnation.None || !s.Config.Hosts.ContainsKey(r.Source)) return $"{r.Source} is not proven off";
         if (WhyNoTakeover(s, config, r, host) is { } why) return why;
         if (r.Takeover?.Host == host || FailedTakeover(r, host) is not { } failure) return null;
@@ -116,13 +116,18 @@ public static class ZfsReplicaHosts
     /// <summary>Whether <c>wait-for-host</c> still gives a VM's lost source time to come back.</summary>
     internal static bool IsSourceAwaited(ClusterState s, View v, VmName vm) =>
         s.Vm(vm) is { Replication: { } r, Wanted: true }
-        && r.EndIn(s) is { At: not null, AcceptedOn: null, IsOrderly: false } end
+        && r.EndIn(s) is { At: not null, IsOrderly: false } end
+        && r.ChosenIn(s) is null
         && r.CompleteIn(s) is null
         && v.SinceLearned(end.Index) < s.Config.Vms[vm].WaitForHost;
 
     /// <summary>Why a VM waits for its source, with both ways out.</summary>
     internal static string WhyWait(ClusterState s, VmName vm, VmReplication r)
     {
+        if (r.Chosen is { } chosen)
+            return $"waits for the copy on {chosen}, which an operator has chosen "
+                + $"(actorha vm start {vm} --use-copy-on HOST chooses another)";
+
         var config = s.Config.Vms[vm];
         var reasons = Others(s, config, r).Where(host => s.Host(host).IsLiving).Select(host => WhyNot(s, config, r, host) + LossOn(host));
         var why = string.Concat(reasons.Where(reason => reason.Length > 0).Distinct().Select(reason => $"; {reason}"));
@@ -132,7 +137,7 @@ public static class ZfsReplicaHosts
         string LossOn(MemberName host) => WhyNot(s, config, r, host) is not null && r.EndIn(s) is { At: { } at } end
             && r.On(host).Reported > end.Index && r.ReportOf(s, host)?.Snapshot is { } snapshot
             ? $" ({host} has the writes until {Time(snapshot.TakenAt)}, "
-                + $"and lacks at most {Spans.Rounded(snapshot.LossAt(r.LastWriteBy(s, at)))})"
+                + $"and lacks at most {Spans.Rounded(snapshot.LossAt(at))})"
             : "";
     }
 
@@ -150,6 +155,7 @@ public static class ZfsReplicaHosts
     private static bool IsToMigrate(ClusterState s, VmName vm, VmReplication r)
     {
         var state = s.Vm(vm);
+        if (r.Chosen is not null) return false;
         if (!state.Wanted || s.IsStopped || r.On(r.Source).Failed?.Step.Action == ReplicationAction.Migrate) return false;
         var open = s.Config.Hosts.Keys.Where(other => s.Host(other) is { IsFit: true, Leaving: false }).ToHashSet();
         return s.IsOwned(vm) && !s.Owns(r.Source, vm) ? open.Contains(state.Owner!.Host) : open.Count > 0 && state.Waiting is null;

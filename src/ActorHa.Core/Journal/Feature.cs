@@ -82,6 +82,9 @@ public sealed class Feature
     /// <summary>A drill can use a single fence level, as <c>actorha selftest</c> needs.</summary>
     public static Feature DrillOfOneLevel { get; } = new("0.6.0");
 
+    /// <summary>A replicated VM's configuration is taken from a host that is running.</summary>
+    public static Feature TakeoverFromRunningHost { get; } = new("0.7.0");
+
     /// <summary>Its name in a message.</summary>
     public string Name { get; }
 

@@ -31,9 +31,19 @@ public sealed record ClusterRecovered(MemberName Host, string Operator) : Event
 [Since("0.5.0")]
 public sealed record ReplicaChosen(VmName Vm) : Event
 {
+    /// <summary>The host with the chosen copy; see <see cref="VmReplication.Chosen"/>. The source ends an earlier choice.</summary>
+    [Since("0.7.0")]
+    public MemberName? Host { get; init; }
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) =>
-        s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { IsReplicaUnknown = false }) : s;
+        s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { IsReplicaUnknown = false, Replication = WithChoice(v.Replication) }) : s;
+
+    private VmReplication? WithChoice(VmReplication? r)
+    {
+        if (r is null || Host is null) return r;
+        return r with { Chosen = Host == r.Source ? null : Host };
+    }
 }
 
 /// <summary>A rebuilt cluster takes over what a backup says about a VM.</summary>

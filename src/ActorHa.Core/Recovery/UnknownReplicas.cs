@@ -23,7 +23,8 @@ internal static class UnknownReplicas
         if (s.Vm(c.Vm).Replication is { } replication && (replication.Source != c.Host || replication.Since < s.Restored))
         {
             var takeover = ReplicaCommands.Decide(s, v, c, replication);
-            return takeover.Acts ? takeover with { Events = takeover.Events.Add(chosen) } : takeover;
+            var needsEvent = takeover.Acts && !takeover.Events.OfType<ReplicaChosen>().Any();
+            return needsEvent ? takeover with { Events = takeover.Events.Add(chosen) } : takeover;
         }
 
         var because = $"{c.Operator} accepts the loss of whatever the copy of {c.Vm} on {c.Host} lacks";

@@ -29,7 +29,7 @@ internal static class JobRules
         r.Takeover is null && ReplicaReports.FactsSince(v, vm, r.Changed) is { } facts && facts.Home == v.Self ? facts : null;
 
     private static bool IsHarmedByARun(ClusterState s, VmReplication r, MemberName host) =>
-        r.On(host).Outdated is not null || r.ReportOf(s, host) is { Use: ReplicaUse.NoRoom };
+        r.On(host).Outdated is not null || r.Chosen == host || r.ReportOf(s, host) is { Use: ReplicaUse.NoRoom };
 
     /// <summary>A machine outside the cluster reports nothing.</summary>
     private static bool MayReceive(ClusterState s, VmReplication r, MemberName host)

@@ -9,7 +9,7 @@ public sealed record SourceStop(Incarnation Incarnation, DateTimeOffset At)
     public long Index { get; init; }
 }
 
-/// <summary>See <see cref="VmReplication.Stopped"/>. Null = the VM may write on its source again.</summary>
+/// <summary>See <see cref="VmReplication.Stopped"/>. Only members of 0.6.0 record this.</summary>
 [Since("0.6.0")]
 public sealed record VmWritesStopped(VmName Vm, SourceStop? Stop) : Event
 {
@@ -20,8 +20,9 @@ public sealed record VmWritesStopped(VmName Vm, SourceStop? Stop) : Event
 }
 
 /// <summary>
-/// Rule 25: a replica's loss is not counted for time in which its guest is known not to have run. Only a committed stop and verified
-/// readings show that. A host that is silent may still write, and an operator's confirmation says nothing about the time before it.
+/// Rule 25: a replica's loss is counted for as long as its source may have had power. Only verified readings show that it had none. A
+/// silent host may still write, a stopped guest can be rolled back or restored, and an operator's confirmation says nothing about the
+/// time before it.
 /// </summary>
 internal static class LastWrites
 {
@@ -31,28 +32,32 @@ internal static class LastWrites
     /// <summary>Whether a snapshot is from after the last write that it can have, so that a clock is wrong.</summary>
     public static bool IsAhead(ReplicaSnapshot snapshot, DateTimeOffset lastWrite) => snapshot.TakenAt > lastWrite + ClockTolerance;
 
-    /// <summary>The time until which the source may have had power.</summary>
-    public static DateTimeOffset PoweredUntil(ClusterState s, View v, VmReplication r)
+    /// <summary>The time until which the source may have had power, for a comparison with this snapshot.</summary>
+    public static DateTimeOffset PoweredUntil(ClusterState s, View v, VmReplication r, ReplicaSnapshot? snapshot)
     {
-        if (r.EndIn(s)?.At is { } recorded) return recorded;
+        if (r.EndIn(s)?.At is { } recorded) return Corrected(v, r, recorded, snapshot);
         var isDeviceTrusted = Arming.WhyNot(s, r.Source).Length == 0 && !s.Config.Policies.RequireTwoProofs;
         if (!isDeviceTrusted || v.Peer(r.Source).OffSince is not { } off) return v.Wall;
-        return v.Wall - ((v.Now - off) * (1 - WatchdogTiming.Drift));
+        return TimeOfDayBefore(v, v.Now - off);
     }
 
-    /// <summary>A host with a replica records that the VM is stopped. Any host takes that back.</summary>
-    public static Decision? Follow(ClusterState s, View v, VmName vm, VmReplication r, ReplicationFacts? facts)
+    /// <summary>
+    /// Any host records the source's end, by its own clock. Where that contradicts what this host has seen, the time at which this host
+    /// learned of the entry counts instead. A host whose own clock contradicts the snapshot corrects nothing.
+    /// </summary>
+    public static DateTimeOffset Corrected(View v, VmReplication r, DateTimeOffset recorded, ReplicaSnapshot? snapshot)
     {
-        if (r.StoppedIn(s) is not null)
-            return Presence.Of(s, vm, r.Source).IsThere == false
-                ? null
-                : Decision.Record("replica", $"{vm} may write on {r.Source} again", new VmWritesStopped(vm, null));
+        if (r.End is not { } end || snapshot is null) return recorded;
+        var learned = TimeOfDayBefore(v, v.SinceLearned(end.Index));
+        if (IsAhead(snapshot, learned)) return recorded;
 
-        var staysStopped = !s.Vm(vm).Wanted || s.IsStopped;
-        if (!staysStopped || v.Self == r.Source || !s.Host(r.Source).IsLiving) return null;
-        if (Presence.IsAnywhere(s, vm) || Presence.Of(s, vm, r.Source).IsThere != false) return null;
-        if (facts?.Snapshot is not { } snapshot || IsAhead(snapshot, v.Wall)) return null;
-        var stopped = new VmWritesStopped(vm, new(s.Host(r.Source).Joined, v.Wall));
-        return s.AllRead(stopped) ? Decision.Record("replica", $"{vm} is stopped, so its replicas lose no more writes", stopped) : null;
+        var source = v.Peer(r.Source);
+        var wasHeardLater = !v.HasSignOf(source, end.Index) && v.Wall - (v.Now - source.LivedAt) > recorded + ClockTolerance;
+        var isTooEarly = wasHeardLater || IsAhead(snapshot, recorded);
+        var isTooLate = recorded > learned + ClockTolerance;
+        return isTooEarly || isTooLate ? learned : recorded;
     }
+
+    /// <summary>The latest time of day that can be so long ago.</summary>
+    private static DateTimeOffset TimeOfDayBefore(View v, TimeSpan ago) => v.Wall - (ago * (1 - WatchdogTiming.Drift));
 }

@@ -13,25 +13,19 @@ internal static class ReplicaCommands
         if (s.IsObserving) return Decision.Refused("in observe mode, recover the VM with its hypervisor");
         if (s.Maintenance is { } m) return Decision.Refused(m.Refusal);
         if (r.Since < s.Restored) return Decision.Refused($"no host has reported the disks of {vm} since the journal was restored");
-        if (host == r.Source) return Decision.Refused($"{host} has the newest data of {vm}: use actorha vm start {vm}");
-        if (s.PhaseOf(vm) is VmPhase.Active or VmPhase.Stopping)
-            return Decision.Refused($"{vm} is on {s.Vm(vm).Owner!.Host}: first run actorha vm stop {vm}");
+        if (host == r.Source && r.Chosen is null) return Decision.Refused($"{host} has the newest data of {vm}: use actorha vm start {vm}");
+        if (IsInUse(s, vm, r)) return Decision.Refused($"{vm} is on {s.Vm(vm).Owner!.Host}: first run actorha vm stop {vm}");
         if (Eligibility.Of(Purpose.UseCopy, s, v, vm, host) is { } obstacle) return Decision.Refused(obstacle.Text);
-        var because = $"{c.Operator} accepts the loss of whatever the copy of {vm} on {host} lacks";
-        var wanted = new VmWanted(vm, true, c.Operator);
-        // An operator, or that host's old files, have put the configuration on a host with an outdated copy.
-        if (s.Vm(vm).Home is { } home && r.On(home).Outdated is not null)
-        {
-            if (home != host) return Decision.Refused($"the configuration of {vm} is on {home}: first move that file back to {r.Source}");
-            if (ReplicaReports.FactsSince(v, vm, r.Changed)?.Home == host)
-                return Decision.Record("use copy", because, ReplicaSources.Changed(s, v, vm, host, null), wanted);
-        }
-        if (r.EndIn(s) is not { At: not null } end)
-            return Decision.Refused(
-                $"{r.Source} is not proven off, and could still overwrite that copy: first run actorha power off {r.Source}");
-        // A takeover that has failed is tried again at once.
-        Event[] again = r.On(host) is { Failed: not null, Step: null } ? [new ReplicationStepEnded(vm, host, null)] : [];
-        return Decision.Record("use copy", because, [new VmSourceEnded(vm, end with { AcceptedOn = host }), wanted, .. again]);
+        if (WhyBusy(s, vm, r, host) is { } busy) return Decision.Refused($"{busy}: wait until that is over");
+
+        var chosen = new ReplicaChosen(vm) { Host = host };
+        if (!s.AllRead(chosen)) return DecideBesideOlderMembers(s, v, c, r);
+
+        // A move brings a plain replica up to date. A copy with writes of its own can only be used as it is.
+        var mayDiffer = host == r.Source || r.On(host).Outdated is not null || r.Chosen is not null || s.Vm(vm).IsReplicaUnknown;
+        var isSourceOff = r.EndIn(s)?.At is not null;
+        if (!isSourceOff && !(mayDiffer && ReplicaSources.IsUp(s, v, r.Source))) return NotProvenOff(r);
+        return Accept(c, r, chosen);
     }
 
     /// <summary>Decides <c>actorha replica discard</c>.</summary>
@@ -48,5 +42,49 @@ internal static class ReplicaCommands
             "replica discard",
             $"{c.Operator} gives up the copy {c.Copy} of {c.Vm} on {host}",
             new KeptCopyGivenUp(c.Vm, host, c.Copy, c.Operator));
+    }
+
+    /// <summary>Members before 0.7.0 know a choice only of the host with the configuration, or while the source is off.</summary>
+    private static Decision DecideBesideOlderMembers(ClusterState s, View v, UseCopy c, VmReplication r)
+    {
+        var (vm, host) = (c.Vm, c.Host);
+
+        // An operator, or that host's old files, have put the configuration on a host with an outdated copy.
+        if (s.Vm(vm).Home is { } home && r.On(home).Outdated is not null)
+        {
+            if (home != host) return Decision.Refused($"the configuration of {vm} is on {home}: first move that file back to {r.Source}");
+            if (ReplicaReports.FactsSince(v, vm, r.Changed)?.Home == host)
+                return Accept(c, r, ReplicaSources.Changed(s, v, vm, host, null));
+        }
+
+        if (r.EndIn(s) is not { At: not null } end) return NotProvenOff(r);
+        return Accept(c, r, new VmSourceEnded(vm, end with { AcceptedOn = host }));
+    }
+
+    private static Decision Accept(UseCopy c, VmReplication r, Event choice)
+    {
+        // A takeover that has failed is tried again at once.
+        Event[] again = r.On(c.Host) is { Failed: not null, Step: null } ? [new ReplicationStepEnded(c.Vm, c.Host, null)] : [];
+        var because = $"{c.Operator} accepts the loss of whatever the copy of {c.Vm} on {c.Host} lacks";
+        return Decision.Record("use copy", because, [choice, new VmWanted(c.Vm, true, c.Operator), .. again]);
+    }
+
+    private static Decision NotProvenOff(VmReplication r) =>
+        Decision.Refused($"{r.Source} is not proven off, and could still overwrite that copy: first run actorha power off {r.Source}");
+
+    /// <summary>A start on the source may succeed at any moment.</summary>
+    private static bool IsInUse(ClusterState s, VmName vm, VmReplication r) => s.PhaseOf(vm) switch
+    {
+        VmPhase.Active or VmPhase.Stopping => true,
+        VmPhase.Starting => s.Owns(r.Source, vm),
+        _ => false,
+    };
+
+    /// <summary>A step that would undo the choice of this host's copy; null = none is open.</summary>
+    private static string? WhyBusy(ClusterState s, VmName vm, VmReplication r, MemberName host)
+    {
+        if (r.Takeover is { Host: var other } && other != host) return $"{other} is preparing its copy of {vm}";
+        if (r.StepOf(s, r.Source)?.Step is { Action: ReplicationAction.Migrate } step) return $"{vm} is being sent to {step.Peer}";
+        return r.StepOf(s, host)?.Step.Action == ReplicationAction.Keep ? $"{host} is renaming its disks of {vm}" : null;
     }
 }

@@ -29,8 +29,8 @@ internal static class ReplicaReports
             return Record($"{vm} has no local disks any more", new UnsentWritesNoted(noted with { Copies = noted.Copies.Clear() }));
         if (r is null || r.Since < s.Restored)
             return facts is { HasLocalDisks: true, Home: { } home } ? UnsentWritesRules.Begin(s, v, vm, facts, home) : null;
-        return ReplicaSources.Resumed(s, v, vm, r)
-            ?? LastWrites.Follow(s, v, vm, r, facts)
+        return ReplicaSources.Resumed(s, v, vm, r, facts)
+            ?? ReplicaSources.ChoiceOverruled(s, vm, r)
             ?? ReplicaSources.Moved(s, v, vm, r, facts)
             ?? ReplicaSources.Ended(s, v, vm, r)
             ?? Abandoned(s, v, vm, r, facts)
@@ -92,13 +92,23 @@ internal static class ReplicaReports
             return (ReplicaUse.None, $"{self} has no snapshot of all its current disks");
         if (facts.HasSharedDisks && !config.MixedDisks)
             return (ReplicaUse.Move, "its shared disks would be newer than its replicated ones (mixed-disks = yes accepts that)");
-        var end = LastWrites.PoweredUntil(s, v, r);
-        if (LastWrites.IsAhead(snapshot, end))
+        var end = LastWrites.PoweredUntil(s, v, r, snapshot);
+        if (LastWrites.IsAhead(snapshot, end) && !IsOnlyRefreshed(s, r, self))
             return (ReplicaUse.Move, $"the clock of {r.Source} is ahead of that of {self}");
-        return snapshot.TakenAt >= ZfsReplicaHosts.Oldest(config, r.LastWriteBy(s, end))
+        return snapshot.TakenAt >= ZfsReplicaHosts.Oldest(config, end)
             ? (ReplicaUse.Failover, null)
             : (ReplicaUse.Move, $"the replica on {self} is older than max-data-loss");
     }
+
+    /// <summary>
+    /// Whether a replica that would do after the source's end can only have been sent again by the source. A source that boots and
+    /// does not join starts no guest, but runs its jobs.
+    /// </summary>
+    private static bool IsOnlyRefreshed(ClusterState s, VmReplication r, MemberName host) =>
+        r.EndIn(s) is { At: not null } end
+        && r.On(host).Reported > end.Index
+        && r.On(host).Report?.Use == ReplicaUse.Failover
+        && r.Hosts.Values.All(copy => copy.Outdated is null);
 
     /// <summary>What the source has to report.</summary>
     private static string? Problem(ClusterState s, VmReplication r, ReplicationFacts facts)

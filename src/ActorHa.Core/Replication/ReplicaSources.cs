@@ -14,9 +14,10 @@ internal static class ReplicaSources
         if (r.On(host).Outdated is not null || r.CurrentOn(host, newest) is not { } snapshot) return new(vm, host, v.Wall, null, null);
         if (r.CompleteIn(s) is { } complete && complete.Host == host && snapshot.TakenAt >= complete.Snapshot.TakenAt)
             return new(vm, host, v.Wall, snapshot, TimeSpan.Zero);
-        var lastWrite = r.EndIn(s)?.At ?? r.Takeover?.LastWrite ?? v.Wall;
+        var recorded = r.EndIn(s)?.At ?? r.Takeover?.LastWrite;
+        var lastWrite = recorded is { } time ? LastWrites.Corrected(v, r, time, snapshot) : v.Wall;
         if (LastWrites.IsAhead(snapshot, lastWrite)) return new(vm, host, v.Wall, snapshot, null);
-        var loss = snapshot.LossAt(r.LastWriteBy(s, lastWrite));
+        var loss = snapshot.LossAt(lastWrite);
         return new(vm, host, v.Wall, snapshot, new[] { loss, TimeSpan.FromSeconds(1) }.Max());
     }
 
@@ -54,14 +55,26 @@ internal static class ReplicaSources
     }
 
     /// <summary>A replica is complete only for as long as nothing can have written on the source.</summary>
-    public static Decision? Resumed(ClusterState s, View v, VmName vm, VmReplication r)
+    public static Decision? Resumed(ClusterState s, View v, VmName vm, VmReplication r, ReplicationFacts? facts)
     {
         if (r.CompleteIn(s) is not { } complete) return null;
         // An owner that is lost stays in the state until the VM gets another.
         var hasOwned = s.Vm(vm).Owner == new Owner(r.Source, complete.Incarnation);
         var staysUp = v.Self == r.Source && !s.IsGoingDown(v.Self);
-        if (!hasOwned && !staysUp && Presence.Of(s, vm, r.Source).IsThere == false) return null;
+        // A rollback or a restore needs no process, but removes the snapshots of the jobs.
+        var hasLooked = v.Self == r.Source && facts is not null && v.Storage[vm].AsOf >= complete.Index;
+        var wasReplaced = hasLooked && !(facts!.Snapshot?.TakenAt >= complete.Snapshot.TakenAt);
+        if (!hasOwned && !staysUp && !wasReplaced && Presence.Of(s, vm, r.Source).IsThere == false) return null;
         return Decision.Record("replica", $"{vm} may write on {r.Source} again", new VmReplicaCompleted(vm, null));
+    }
+
+    /// <summary>Ends the choice of a copy when people may run the VM on its source. A takeover would give up those writes.</summary>
+    public static Decision? ChoiceOverruled(ClusterState s, VmName vm, VmReplication r)
+    {
+        if (r.Chosen is not { } host || r.Takeover is not null) return null;
+        var isOver = s.IsObserving || Presence.HasProcess(s, vm, r.Source) || !s.Config.Hosts.ContainsKey(host);
+        if (!isOver) return null;
+        return Decision.Record("replica", $"{vm} no longer waits for the copy on {host}", new ReplicaChosen(vm) { Host = r.Source });
     }
 
     /// <summary>Whether the VM runs here, and this host has looked since. The hypervisor's files need not be readable for that.</summary>
@@ -105,7 +118,8 @@ internal static class ReplicaSources
 
     private static Decision Lost(ClusterState s, View v, VmName vm, VmReplication r)
     {
-        var end = new SourceEnd(s.Host(r.Source).Joined, IsOrderly: r.EndIn(s) is not null, LastWrites.PoweredUntil(s, v, r));
+        var offSince = LastWrites.PoweredUntil(s, v, r, snapshot: null);
+        var end = new SourceEnd(s.Host(r.Source).Joined, IsOrderly: r.EndIn(s) is not null, offSince);
         var heard = v.Peer(r.Source).LivedAt;
         var silence = new SourceSilence(v.Wall - (v.Now - (heard ?? v.Started)), WasHeard: heard is not null);
         var ended = new VmSourceEnded(vm, end with { Silence = silence });

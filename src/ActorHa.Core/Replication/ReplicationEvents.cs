@@ -52,7 +52,7 @@ public sealed record VmSourceMoved(VmName Vm, MemberName Host) : Event
     internal static VmReplication To(VmReplication r, MemberName host, long index)
     {
         r = r.With(r.Source, h => h with { Failed = null }).With(host, h => h with { Report = null, Outdated = null, Failed = null });
-        return r with { Source = host, Since = index, Changed = index, End = null, Takeover = null };
+        return r with { Source = host, Since = index, Changed = index, End = null, Takeover = null, Chosen = null };
     }
 }
 

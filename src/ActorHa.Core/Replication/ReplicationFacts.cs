@@ -80,4 +80,7 @@ public sealed record KeptCopy(string Name, DiskSet Volumes, long Bytes)
 {
     /// <summary>The name for the disks that were outdated at that time.</summary>
     internal static string NameAt(DateTimeOffset time) => FormattableString.Invariant($"{time.UtcDateTime:yyyyMMdd-HHmmss}");
+
+    /// <summary>Whether the disks with this name were outdated by that time.</summary>
+    internal static bool IsBefore(string name, DateTimeOffset time) => string.CompareOrdinal(name, NameAt(time)) <= 0;
 }

@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 
 /// <summary>
 /// Rules 25 and 26: a replicated VM's data comes to its owner by a migration while its source lives, and by a takeover of the replica
-/// once the source is proven off. No job sends to a host before its unsent writes are kept.
+/// once the source is proven off or an operator has chosen that copy. No job sends to a host before its unsent writes are kept.
 /// </summary>
 internal static class ReplicationRules
 {
@@ -64,7 +64,8 @@ internal static class ReplicationRules
 
     private static ReplicationStep? Migration(ClusterState s, View v, VmName vm, VmReplication r)
     {
-        if (r.Takeover is not null || s.Vm(vm).Owner is not { Host: var owner } || owner == v.Self) return null;
+        if (r.Takeover is not null || r.Chosen is not null) return null;
+        if (s.Vm(vm).Owner is not { Host: var owner } || owner == v.Self) return null;
         // Somebody else has moved the configuration, and its new home has yet to say how.
         if (ReplicaReports.FactsSince(v, vm, r.Changed)?.Home is { } home && home != v.Self) return null;
         return NeedsItsData(Purpose.GetData, s, v, vm, owner) ? new(Migrate) { Peer = owner } : null;
@@ -72,18 +73,25 @@ internal static class ReplicationRules
 
     private static ReplicationStep? Takeover(ClusterState s, View v, VmName vm, VmReplication r)
     {
-        if (r.EndIn(s) is not { At: { } lastWrite } end || r.Takeover is not null) return null;
+        var isChosen = r.Chosen == v.Self;
+        var isSourceReady = r.EndIn(s)?.At is not null || (isChosen && IsIdle(s, v, vm, r, r.Source));
+        if (r.Takeover is not null || !isSourceReady) return null;
         if (!NeedsItsData(Purpose.TakeOver, s, v, vm, v.Self) || ZfsReplicaHosts.IsSourceAwaited(s, v, vm)) return null;
         if (ReplicaReports.FactsSince(v, vm, 0) is not { } facts) return null;
+        // Old files may have put the configuration on a third host.
+        var peer = isChosen && facts.Home is { } home && home != v.Self && r.On(home).Outdated is not null ? home : r.Source;
+        if (s.Host(peer).IsLiving && !IsIdle(s, v, vm, r, peer)) return null;
+
         var oldest = r.CompleteIn(s) is { } complete && complete.Host == v.Self
             ? complete.Snapshot.TakenAt
-            : ZfsReplicaHosts.Oldest(s.Config.Vms[vm], r.LastWriteBy(s, lastWrite));
+            : ZfsReplicaHosts.Oldest(s.Config.Vms[vm], LastWrites.PoweredUntil(s, v, r, facts.Snapshot));
         var isDoubtful = r.NotBefore is not null && r.CurrentOn(v.Self, facts.Snapshot) is null;
         var mayHaveUnsentWrites = isDoubtful || r.On(v.Self).Outdated is not null;
         return new(TakeOver)
         {
-            Peer = r.Source,
-            NotBefore = end.AcceptedOn == v.Self ? null : oldest,
+            Peer = peer,
+            IsPeerRunning = s.Host(peer).IsLiving,
+            NotBefore = r.ChosenIn(s) == v.Self ? null : oldest,
             RollsBackFrom = mayHaveUnsentWrites ? DateTimeOffset.MaxValue : null,
             // An older look may still show the jobs that ActorHa has just enabled as disabled.
             Jobs = [.. facts.Jobs.Where(job => job.IsEnabled || v.Storage[vm].AsOf < r.Changed).Select(job => job.Id)],
@@ -91,18 +99,28 @@ internal static class ReplicationRules
     }
 
     /// <summary>
-    /// Old files have put the configuration on a host with an outdated copy, which is now proven off. The VM cannot start without its
-    /// configuration, and that host is not powered on with it. So the source takes the configuration, and leaves its disks as they are.
+    /// Old files have put the configuration on a host with an outdated copy, and the VM cannot start without it. So the source takes
+    /// the configuration, and leaves its disks as they are.
     /// </summary>
     private static ReplicationStep? TakingBack(ClusterState s, View v, VmName vm, VmReplication r)
     {
         if (r.Takeover is not null || ReplicaReports.FactsSince(v, vm, r.Changed) is not { Home: { } home } facts) return null;
-        if (r.On(home).Outdated is null || s.Host(home).IsLiving) return null;
+        if (r.On(home).Outdated is null) return null;
+
+        var isHomeIdle = IsIdle(s, v, vm, r, home) && s.AllHave(Feature.TakeoverFromRunningHost);
+        if (s.Host(home).IsLiving && !isHomeIdle) return null;
         // An older member would take this step for a takeover of a replica.
         if (!NeedsItsData(Purpose.GetData, s, v, vm, v.Self) || !s.AllHave(Feature.SourceTakesItsVmBack)) return null;
         var enabled = facts.Jobs.Where(job => job.IsEnabled).Select(job => job.Id);
-        return new(TakeOver) { Peer = home, RollsBackFrom = DateTimeOffset.MaxValue, Jobs = [.. enabled] };
+        return new(TakeOver) { Peer = home, IsPeerRunning = isHomeIdle, RollsBackFrom = DateTimeOffset.MaxValue, Jobs = [.. enabled] };
     }
+
+    /// <summary>Whether a running host has no process of a VM and no step for it, so that the configuration can be taken from it.</summary>
+    private static bool IsIdle(ClusterState s, View v, VmName vm, VmReplication r, MemberName host) =>
+        s.Host(host).IsLiving
+        && v.Peer(host).IsHeard
+        && Presence.Of(s, vm, host).IsThere == false
+        && r.StepOf(s, host) is null;
 
     private static bool NeedsItsData(Purpose purpose, ClusterState s, View v, VmName vm, MemberName owner) =>
         s.Owns(owner, vm)
@@ -114,8 +132,8 @@ internal static class ReplicationRules
     private static ReplicationStep? Keeping(ClusterState s, View v, VmName vm, VmReplication r)
     {
         if (r.On(v.Self).Outdated is not { } name || !s.Host(r.Source).IsLiving || !v.Peer(r.Source).IsHeard) return null;
-        // After a recovery, an operator may still choose this copy.
-        if (s.Vm(vm).IsReplicaUnknown) return null;
+        // An operator may still choose this copy: after a recovery, and until an earlier choice has been carried out.
+        if (s.Vm(vm).IsReplicaUnknown || r.Chosen is not null) return null;
         // Under maintenance the driver's own search for a process has to do.
         if (Presence.Of(s, vm, v.Self).Reason is not (PresenceReason.None or PresenceReason.Unguarded)) return null;
         return ReplicaReports.FactsSince(v, vm, r.Changed)?.Home == r.Source ? new(Keep) { Copy = name } : null;
@@ -131,6 +149,7 @@ internal static class ReplicationRules
     {
         Migrate => s.PhaseOf(vm) == VmPhase.Active || v.SinceLearned(failed.Index) > OfferAgainAfter,
         TakeOver when v.Self == r.Source => s.PhaseOf(vm) == VmPhase.Active,
+        TakeOver when v.Self == r.Chosen => false,
         TakeOver => s.Host(r.Source).IsLiving || (!s.Owns(v.Self, vm) && v.SinceLearned(failed.Index) > OfferAgainAfter),
         Send => !s.IsGoingDown(v.Self),
         _ => ReplicaReports.FactsSince(v, vm, r.Changed)?.Home is not null && Next(s, v, vm, r) is null,
@@ -148,7 +167,7 @@ internal static class ReplicationRules
             var noted = step.Action == Migrate ? LeftHosts.Note(s, vm, step.Peer!.Value, LeaveCause.StartFailed) : [];
             return Decision.Record("replica-failed", $"{v.Self} could not {step.Describe(vm)}: {failure}", [ended, .. noted]);
         }
-        if (step.Action == TakeOver && r.Source == step.Peer)
+        if (step.Action == TakeOver && (r.Source == step.Peer || r.Chosen == v.Self))
         {
             var changed = ReplicaSources.Changed(s, v, vm, v.Self, answer.Snapshot);
             return Decision.Record("replica-used", changed.Describe(), ended, changed);

@@ -6,9 +6,9 @@ namespace ActorHa.Core;
 public enum ReplicationAction
 {
     /// <summary>
-    /// Make this host's replica the VM's disks: end pending receives, disable all its jobs, roll back to the newest common snapshot, and
-    /// then move the configuration here. It fails before any change if this host lacks something for the start. If the configuration is
-    /// here already, no disk is rolled back.
+    /// Make this host's replica the VM's disks: end pending receives, disable all its jobs, roll back to the newest common snapshot,
+    /// hold the disks (<see cref="DiskHolds"/>), and then move the configuration here. It fails before any change if this host lacks
+    /// something for the start. If the configuration is here already, no disk is rolled back.
     /// </summary>
     TakeOver,
 
@@ -37,6 +37,10 @@ public sealed record ReplicationStep(ReplicationAction Action)
 {
     /// <summary>The host that a takeover expects to have the configuration, or the target of a migration or a run.</summary>
     public MemberName? Peer { get; init; }
+
+    /// <summary>A takeover does not wait until <see cref="Peer"/> is offline: the journal has it running without the VM.</summary>
+    [Since("0.7.0")]
+    public bool IsPeerRunning { get; init; }
 
     /// <summary>A takeover needs a common snapshot from this time or later; null = an operator has accepted any loss.</summary>
     public DateTimeOffset? NotBefore { get; init; }

@@ -98,7 +98,10 @@ internal static class UnsentWritesRules
         var failover = new[] { r.NotBefore, own.Former?.TakenAt }.Max();
         foreach (var job in facts.Jobs.Where(job => job.LastRun > failover))
         {
-            if (r.On(job.Target).Outdated is null || r.StepOf(s, job.Target) is not null) continue;
+            if (r.On(job.Target).Outdated is not { } copy || r.StepOf(s, job.Target) is not null) continue;
+
+            // A host that is lost in a takeover becomes outdated without a failover, after runs that were in order.
+            if (!KeptCopy.IsBefore(copy, job.LastRun!.Value)) continue;
             var overwritten = new VmCopyOutdated(vm, job.Target, null, []);
             if (!s.AllRead(overwritten)) return null;
             return Decision.Record("replica", $"the job {job.Id} has overwritten the unsent writes of {vm} on {job.Target}", overwritten);

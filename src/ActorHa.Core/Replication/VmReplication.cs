@@ -32,16 +32,19 @@ public sealed record VmReplication(MemberName Source, long Since)
     [Since("0.5.0")]
     public CompleteReplica? Complete { get; init; }
 
-    /// <summary>Set while the VM has stayed stopped on its source. Read it with <see cref="StoppedIn"/>.</summary>
+    /// <summary>What members of 0.6.0 record of a stopped VM. No rule reads it, because the disks of a stopped VM can change.</summary>
     [Since("0.6.0")]
     public SourceStop? Stopped { get; init; }
 
-    /// <summary>The stop that holds for the present source in its newest boot; null = none.</summary>
-    public SourceStop? StoppedIn(ClusterState s) =>
-        Stopped is { } stop && stop.Index > Since && stop.Incarnation == s.Host(Source).Joined ? stop : null;
+    /// <summary>Another host than the source, whose copy an operator has chosen. Read it with <see cref="ChosenIn"/>.</summary>
+    [Since("0.7.0")]
+    public MemberName? Chosen { get; init; }
 
-    /// <summary>The latest time at which the VM can have written, if its source had power until <paramref name="end"/>.</summary>
-    public DateTimeOffset LastWriteBy(ClusterState s, DateTimeOffset end) => StoppedIn(s) is { } stop && stop.At < end ? stop.At : end;
+    /// <summary>
+    /// The host that is to become the source, whatever its copy lacks; null = none. A choice that was made beside a member of 0.6.0
+    /// lasts only until the source's next boot.
+    /// </summary>
+    public MemberName? ChosenIn(ClusterState s) => Chosen is { } host && s.Config.Hosts.ContainsKey(host) ? host : EndIn(s)?.AcceptedOn;
 
     /// <summary>One host's.</summary>
     public HostReplica On(MemberName host) => Hosts.GetValueOrDefault(host) ?? HostReplica.Unknown;
@@ -88,7 +91,7 @@ public sealed record SourceEnd(Incarnation Incarnation, bool IsOrderly, DateTime
     /// <summary>The entry that recorded it.</summary>
     public long Index { get; init; }
 
-    /// <summary>The host on whose copy an operator has accepted any loss.</summary>
+    /// <summary>The host on whose copy an operator has accepted any loss, beside a member before 0.7.0.</summary>
     public MemberName? AcceptedOn { get; init; }
 
     /// <summary>Since when it was silent before its proof; null = that is not recorded.</summary>

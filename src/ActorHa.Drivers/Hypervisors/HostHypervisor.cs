@@ -17,7 +17,7 @@ namespace ActorHa.Drivers.Hypervisors;
 /// </remarks>
 public sealed class HostHypervisor
     : IHypervisor, IKnowsVms, IKnowsHosts, IDescribesVms, IFollowsDisks, IFollowsOperations, IMigratesVms, IObservesVms,
-        IChecksGuests, IUsesStorage, IReplicatesDisks, IHasQuorumDevice, IKnowsHostWork
+        IChecksGuests, IUsesStorage, IReplicatesDisks, IHoldsDisks, IHasQuorumDevice, IKnowsHostWork
 {
     private readonly HostBackends _backends;
     private readonly VmStorageControl _storage;
@@ -200,6 +200,15 @@ public sealed class HostHypervisor
     public Task<ReplicationAnswer> ReplicateAsync(VmName vm, ReplicationOrder order, CancellationToken cancel) =>
         _backends.Of(order.Driver)?.Replication?.ReplicateAsync(vm, order, cancel)
         ?? Task.FromResult(new ReplicationAnswer($"the driver {order.Driver} replicates no disks"));
+
+    /// <inheritdoc/>
+    public Task HoldDisksAsync(VmDefinition definition, CancellationToken cancel) =>
+        _backends.Of(definition.Driver)?.Holds?.HoldDisksAsync(definition, cancel)
+        ?? Task.FromException(new IOException($"the driver {definition.Driver} replicates no disks"));
+
+    /// <summary>VMs and containers share their pools, so one backend ends the holds of both.</summary>
+    public Task EndHoldsAsync(Func<string, bool> isNeeded, CancellationToken cancel) =>
+        _backends.All.Select(one => one.Holds).First(holds => holds is not null)!.EndHoldsAsync(isNeeded, cancel);
 
     /// <inheritdoc/>
     public Task<(DeviceVote Vote, bool IsMissing)> LookAtDeviceAsync(CancellationToken cancel) => QuorumDevice.LookAtDeviceAsync(cancel);

@@ -49,7 +49,7 @@ public sealed partial class KernelRules
     [Fact]
     public void Rule_25_the_entry_names_the_snapshot_that_was_used_and_counts_the_loss_until_the_proof()
     {
-        var events = TakenOver().Sees(v => v with { Wall = Noon + Sec(50) }).Settle();
+        var events = TakenOver().Sees(v => v with { Wall = Noon + Sec(50), Now = v.Now + Sec(50) }).Settle();
         Assert.Equal(Sec(91), Assert.Single(events.OfType<VmSourceChanged>()).Loss);
         Assert.Contains(events, e => e is VmStarting start && start.Vm == Mail);
     }

@@ -27,20 +27,4 @@ public sealed class LastWriteTests
         detector.Receive(new ProbeAnswered(At(3), true), At(3));
         Assert.Null(detector.View.OffSince);
     }
-
-    [Fact]
-    public void A_stop_ends_in_the_entry_that_assigns_the_vm_to_its_source()
-    {
-        Assert.Null(StopAfterAssignmentTo(A));
-        Assert.NotNull(StopAfterAssignmentTo(B));
-
-        static SourceStop? StopAfterAssignmentTo(MemberName host)
-        {
-            var s = Case.TheSite()
-                .And(new VmReplicationBegan(Mail, A, null))
-                .And(new VmWritesStopped(Mail, new(I(1), DateTimeOffset.UnixEpoch)))
-                .And(new VmAssigned(Mail, host, I(1), E(9))).State;
-            return s.Vm(Mail).Replication!.StoppedIn(s);
-        }
-    }
 }

@@ -26,7 +26,11 @@ internal sealed class ScriptedZfsNode
             [ -d tank ] || { echo "cannot open 'tank': dataset does not exist" >&2; exit 1; }
             printf 'tank\t-\t0\t%s\n' "$(<available)"
             for v in tank/*; do printf '%s\t100\t10\t0\n' "$v"; done | sed '/subvol/s/\t100/\t-/' ;;
-          'zfs rollback'*) sed -i "/${3#*@}/q" "${3%@*}" ;;
+          'zfs snapshot'*) for s in "${@:2}"; do echo "${s#*@}" >>"${s%@*}"; done ;;
+          'zfs hold'*) printf '%s\n' "${@:3}" >>held ;;
+          'zfs release'*) grep -qx "$3" held || { echo 'no such tag on this dataset' >&2; exit 1; }; sed -i "\|^$3\$|d" held ;;
+          'zfs destroy -d'*) grep -qx "$3" held || sed -i "/${3#*@}/d" "${3%@*}" ;;
+          'zfs rollback'*) ! grep -q "^${3%@*}@" held && sed -i "/${3#*@}/q" "${3%@*}" ;;
           'zfs create'*) touch "$4" ;;
           'zfs rename'*) mv "$2" "$3" ;;
           'zfs destroy'*) rm "$3" ;;
@@ -50,6 +54,7 @@ internal sealed class ScriptedZfsNode
             if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(At(program), (UnixFileMode)0b111_000_000);
         }
         Write("calls", "");
+        Write("held", "");
         Write("available", "1000");
         Write("pve/storage.cfg", "zfspool: tank\n\tpool tank\nnfs: nas\nlvmthin: thin\n");
         Write("pve/replication.cfg", "local: ID-0\n\ttarget hostb\n\tsource hosta\n");
@@ -67,8 +72,12 @@ internal sealed class ScriptedZfsNode
     /// <summary>How long a step waits for anything.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>All calls except lists.</summary>
-    public string[] Calls => [.. File.ReadAllLines(At("calls")).Select(Plain)];
+    /// <summary>All calls except lists, and those for holds.</summary>
+    public string[] Calls =>
+        [.. File.ReadAllLines(At("calls")).Where(call => !call.Contains("@actorha-hold-", StringComparison.Ordinal)).Select(Plain)];
+
+    /// <summary>The volume of each held snapshot.</summary>
+    public string[] Held => [.. File.ReadAllLines(At("held")).Select(snapshot => Plain(snapshot.Split('/', '@')[1]))];
 
     public string[] Volumes => [.. Directory.GetFiles(At("tank")).Select(f => Plain(Path.GetFileName(f))).Order(StringComparer.Ordinal)];
 
@@ -121,6 +130,10 @@ internal sealed class ScriptedZfsNode
 
     public async Task<ReplicationAnswer> DoAsync(ReplicationStep step, int descriptions = 2) =>
         await (await AgentAsync(descriptions)).ReplicateAsync(Vm, new(1, step, Kind.Driver, Id), default);
+
+    public async Task HoldAsync() => await (await AgentAsync(2)).HoldDisksAsync(new(Kind.Driver, Id), default);
+
+    public async Task EndHoldsAsync(bool isNeeded) => await (await AgentAsync(2)).EndHoldsAsync(id => isNeeded && id == Id, default);
 
     public async Task RemoveAsync()
     {

@@ -323,6 +323,11 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (!room && !s.IsOwned(vm) && v.Waiting?.StartsWith("waits for ", StringComparison.Ordinal) == true) continue;
             return $"{vm} does not run (owner {v.Owner?.Host.ToString() ?? "none"}, {v.Waiting ?? "no reason recorded"})";
         }
+        var guests = world.Storage.Zfs.Guests;
+        var mayHold = s.Vms.Values.Select(vm => vm.Replication).OfType<VmReplication>()
+            .Any(r => r.Chosen is not null || r.Hosts.Values.Any(copy => copy.Outdated is not null));
+        if (!mayHold && guests.Find(guest => running.Any(host => guest.PoolOf(host).Hold is not null)) is { } stillHeld)
+            return $"the disks of {stillHeld.Vm} stay held";
         var toAbsentHosts = world.Storage.Zfs.Guests.SelectMany(guest => guest.Jobs)
             .Where(job => s.Config.Hosts.ContainsKey(job.Target.Name) && s.Host(job.Target.Name).Joined == Incarnation.None);
         var held = s.Vms.Values.SelectMany(vm => vm.Replication?.HeldJobs ?? []).ToList();

@@ -100,6 +100,29 @@ internal static class ReplicationFaults
             s.AtTheEnd(() => machine.WallError -= error);
             s.After(s.UpTo(5), () => s.PowerOff(it.Home));
         }),
+        Kind("a stopped replicated VM is rolled back, and its source is lost", (s, it) =>
+        {
+            var first = it.Home;
+            s.Command(new WantVm(it.Vm, false, Script.Operator));
+            s.After(s.UpTo(15), () => FailRuns(s, it));
+            s.After(5 + s.UpTo(35), () =>
+            {
+                HypervisorTasks.Begin(s.World, first, it.Vm, TaskScript.Rollback, TimeSpan.FromSeconds(2));
+                s.After(s.UpTo(5), () => s.PowerOff(first));
+                s.After(s.UpTo(8), () => s.World.Admin.Command(new WantVm(it.Vm, true, Script.Operator)));
+            });
+            s.AtTheEnd(() => s.Command(new WantVm(it.Vm, true, Script.Operator)));
+        }),
+        Kind("an operator chooses copies while the old source returns", (s, it) =>
+        {
+            var first = it.Home;
+            s.PowerOff(first);
+            if (s.OneIn(2)) s.After(s.UpTo(12), () => s.World.Admin.Command(new WantVm(it.Vm, false, Script.Operator)));
+            s.After(5 + s.UpTo(15), first.Machine.PowerOn);
+            for (var i = 0; i < 3; i++)
+                s.After(s.UpTo(40), () => s.World.Admin.Command(new UseCopy(it.Vm, s.Pick(s.World.Hosts).Name, Script.Operator)));
+            s.AtTheEnd(() => s.Command(new WantVm(it.Vm, true, Script.Operator)));
+        }),
         Meets("maintenance", (s, _) => s.Maintenance()),
         Meets("a cluster stop", (s, _) => StopCluster(s)),
         Meets(Unprotecting, (s, _) => Observe(s)),

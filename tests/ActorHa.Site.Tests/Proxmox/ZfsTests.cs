@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using ActorHa.Lab.Guests;
 using ActorHa.Lab.Referee;
@@ -15,6 +16,8 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
 
     /// <summary>The guest writes after every other line, and its last write may not have been completed.</summary>
     private const int Unwritten = 2;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     private SerialLine LastLine => Lines[^1];
 
@@ -66,6 +69,102 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
         await RenewAsync();
     }
 
+    /// <summary>The nodes of the stand-in share one /etc/pve, so the test itself puts the configuration where old files would.</summary>
+    [ZfsFact]
+    public async Task The_old_hosts_job_cannot_overwrite_the_running_guest_and_the_hold_ends_by_itself()
+    {
+        await ProtectedOnAsync(A);
+        await FillSecondDiskAsync(A);
+        await ActorhaAsync("power", "off", A, "--force", "--yes");
+        await RunsOnAsync(B);
+        var written = await FillSecondDiskAsync(B);
+        MoveConfiguration(B, A);
+        await ActorhaAsync("power", "on", A, "--yes");
+        await Running.AwaitAsync("applejack to boot", async () => (await Site.RunAsync(A, "pvesr", "status")).Code == 0, Patience);
+
+        var said = await RunDespiteTheAgentAsync(A);
+
+        Report($"the old host's job: {said}");
+        Assert.Contains("dataset is busy", said, StringComparison.Ordinal);
+        Assert.Equal(written, await SumAsync(B, Second));
+        Assert.InRange(await Site.CounterAsync(B, First, LastLine.Epoch), 1, long.MaxValue);
+
+        MoveConfiguration(A, B);
+        await ProtectedOnAsync(B);
+        await UntilAsync("the holds to end", async () => !await HasHoldAsync(B));
+        await Site.DoAsync(B, "pvesr", "run", "--id", Job);
+        Assert.False(await HasHoldAsync(A));
+        Assert.Equal(written, await SumAsync(A, Second));
+
+        await ActorhaAsync("vm", "stop", "mail");
+        await StoppedAsync();
+        await Site.InPoolAsync(B, $"zfs rollback $(zfs list -H -t snapshot -o name tank/{First}) && zfs destroy -r tank/{Second}");
+        await RenewAsync();
+    }
+
+    [ZfsFact]
+    public async Task A_rollback_of_a_stopped_guest_counts_towards_the_loss()
+    {
+        await ProtectedOnAsync(A);
+        await Site.InPoolAsync(A, $"zfs snapshot tank/{Second}@earlier");
+        var sent = await FillSecondDiskAsync(A);
+        await ActorhaAsync("vm", "stop", "mail");
+        await StoppedAsync();
+        await Site.DoAsync(A, "pvesr", "run", "--id", Job);
+        var sinceRun = Stopwatch.StartNew();
+        await HoldsForAsync(TimeSpan.FromSeconds(15), "mail stays stopped", IsStoppedAsync);
+        var lacking = sinceRun.Elapsed;
+        await Site.InPoolAsync(A, $"zfs rollback -r tank/{Second}@earlier");
+
+        await ActorhaAsync("power", "off", A, "--force", "--yes");
+        await ActorhaAsync("vm", "start", "mail");
+        await RunsOnAsync(B);
+
+        var stated = await StatedLossAsync();
+        Report($"a rollback {lacking.TotalSeconds:0} s after the last run: {stated:0} s stated");
+        Assert.Equal(sent, await SumAsync(B, Second));
+        Assert.True(stated >= lacking.TotalSeconds);
+        await RenewAsync();
+    }
+
+    /// <summary>Enables the job and runs it, until a run has begun before the host's agent could disable the job again.</summary>
+    private async Task<string> RunDespiteTheAgentAsync(string host)
+    {
+        var said = "";
+        await UntilAsync("a run to begin", async () =>
+        {
+            if ((await Site.RunAsync(host, "pvesr", "enable", Job)).Code != 0) return false;
+            said = (await Site.RunAsync(host, "pvesr", "run", "--id", Job)).Said.Trim();
+            return !said.Contains("is disabled", StringComparison.Ordinal);
+        });
+        return said;
+    }
+
+    private Task<string> ActorhaAsync(params string[] words) => Site.DoAsync(B, [.. ProxmoxHookedSite.Actorha, .. words]);
+
+    private void MoveConfiguration(string from, string to) =>
+        File.Move(Site.Node(from).ConfigurationOf("101", from), Site.Node(to).ConfigurationOf("101", to));
+
+    private async Task<bool> HasHoldAsync(string host) =>
+        (await Site.InPoolAsync(host, "zfs list -H -t snapshot -o userrefs")).Split('\n').Any(holds => holds != "0");
+
+    private async Task<bool> IsStoppedAsync() => await Site.VmAsync("mail") is { State: VmState.Stopped };
+
+    private Task StoppedAsync() => UntilAsync("mail to stop", IsStoppedAsync);
+
+    private async Task RunsOnAsync(string host)
+    {
+        async Task<bool> RunsAsync() => await Site.VmAsync("mail") is { State: VmState.Active } vm && vm.Host == host;
+        await Running.AwaitAsync($"mail to run on {host}", RunsAsync, Patience);
+        await GuestMarks.AwaitNextAsync(Site.Paths.Dir, "mail");
+    }
+
+    private async Task<double> StatedLossAsync()
+    {
+        var change = (await EventsAsync("witness")).Single(e => e is { Name: "VmSourceChanged", Host: B });
+        return TimeSpan.Parse(change.Json.GetProperty("loss").GetString()!, CultureInfo.InvariantCulture).TotalSeconds;
+    }
+
     private async Task PullAsync(string trial, string? holdAt)
     {
         await ProtectedOnAsync(A);
@@ -88,8 +187,7 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
         var onReplica = await Site.CounterAsync(B, First, afterRun.Epoch);
         Assert.InRange(onReplica, 1, afterRun.Counter);
         var lost = (lines[^1].ArrivalMs - lines.Last(line => line.Counter <= onReplica).ArrivalMs) / 1000;
-        var change = (await EventsAsync("witness")).Single(e => e is { Name: "VmSourceChanged", Host: B });
-        var stated = TimeSpan.Parse(change.Json.GetProperty("loss").GetString()!, CultureInfo.InvariantCulture).TotalSeconds;
+        var stated = await StatedLossAsync();
         Report($"{trial}: {stated:0.0} s stated, {lost:0.0} s lost: the replica has counter {onReplica} of {lines[^1].Counter}");
         Assert.True(stated >= lost);
         await ReturnsAsync(trial, lines[^1], unsent);
@@ -110,6 +208,7 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
         var copy = volumes[0]["actorha-kept-".Length..^(First.Length + 1)];
         Assert.Contains(copy, await Site.DoAsync(B, [.. ProxmoxHookedSite.Actorha, "replica", "list"]), StringComparison.Ordinal);
         await Site.DoAsync(B, [.. ProxmoxHookedSite.Actorha, "replica", "discard", "mail", copy, "--yes"]);
+        await UntilAsync("the hold to end", async () => !await HasHoldAsync(B));
         await UntilAsync("the copy to be gone", async () => await Site.InPoolAsync(A, "ls") == $"{First}\n{Second}");
     }
 
@@ -118,8 +217,7 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
         await ProtectedOnAsync(from);
         var (sum, epoch) = (await FillSecondDiskAsync(from), LastLine.Epoch);
         await move();
-        await UntilAsync($"mail to run on {to}", async () => await Site.VmAsync("mail") is { State: VmState.Active } vm && vm.Host == to);
-        await GuestMarks.AwaitNextAsync(Site.Paths.Dir, "mail");
+        await RunsOnAsync(to);
         var (said, written) = (Lines.Last(line => line.Epoch == epoch).Counter, await Site.CounterAsync(to, First, epoch));
         Assert.True(written >= said - Unwritten, $"{trial}: the target has counter {written} of {said}");
         Assert.Equal(sum, await SumAsync(to, Second));
@@ -154,9 +252,9 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
         var order = At(await IndexOfAsync("VmStarting", "mail"));
         var writable = Math.Max(began, (pulledAt.ToUnixTimeMilliseconds() + Site.Node(B).StandstillMs) / 1000.0);
         var calls = await Site.CallsAsync(B);
-        var rolledBack = calls.Last(call => call.Command.StartsWith("zfs rollback", StringComparison.Ordinal)).To;
+        var held = calls.First(call => call.Command.StartsWith("zfs hold", StringComparison.Ordinal)).To;
         var (zfs, counted) = (0.0, writable);
-        foreach (var call in calls.Where(call => call.To <= rolledBack).OrderBy(call => call.From))
+        foreach (var call in calls.Where(call => call.To <= held).OrderBy(call => call.From))
             (zfs, counted) = (zfs + Math.Max(0, call.To - Math.Max(call.From, counted)), Math.Max(counted, call.To));
         var (all, pve) = (order - proof, writable - began);
         Report($"{trial}: proof to start order {all:0.00} s = /etc/pve {pve:0.00} + zfs {zfs:0.00} + the rest {all - pve - zfs:0.00}");

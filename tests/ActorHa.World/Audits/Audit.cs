@@ -30,6 +30,7 @@ public sealed class Audit
             Recovery = new(world),
             Reasons = new(world),
             Data = new(world),
+            Choices = new(world),
             OnlyCopies = new(world),
             Stops = new(world),
             Health = new(world),
@@ -86,6 +87,8 @@ public sealed class Audit
     internal RecoveryAudit Recovery { get; }
     internal ReasonAudit Reasons { get; }
     internal NewestDataAudit Data { get; }
+
+    internal ChosenCopyAudit Choices { get; }
     internal OnlyCopyAudit OnlyCopies { get; }
     internal StopAudit Stops { get; }
     internal HealthAudit Health { get; }
@@ -152,6 +155,7 @@ public sealed class Audit
     internal void CommandGiven(SimMember at, Command command)
     {
         Data.CommandGiven(command);
+        Choices.CommandGiven(command);
         Commands.Given(command);
         if (_world.Cadence == Cadence.Steady) return;
         var line = $"at {at.Name}: {command}";
@@ -186,6 +190,7 @@ public sealed class Audit
         var isOurs = Responsibility.Covers(machine, process);
         SingleWriter.Executes(machine, process, isOurs);
         Data.Executes(machine, process, isOurs);
+        Choices.Executes(machine, process, isOurs);
     }
 
     /// <summary>An agent tells its driver to stop a VM.</summary>

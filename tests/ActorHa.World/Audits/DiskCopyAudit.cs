@@ -23,6 +23,9 @@ internal sealed class DiskCopyAudit(WorldModel world, string disk)
     /// <summary>From when to when a working agent has left the guest's writes suspended.</summary>
     private (Instant Since, Instant Until) _suspended;
 
+    /// <summary>Whether all copies have every write.</summary>
+    public bool AreAlike { get; private set; }
+
     /// <summary>See <see cref="_accepted"/>.</summary>
     public void Accepted(MemberName host) => _accepted.Add(host);
 
@@ -58,6 +61,7 @@ internal sealed class DiskCopyAudit(WorldModel world, string disk)
     /// <param name="areAlike">All copies have every write now.</param>
     public void Tick(TimeSpan step, bool areAlike)
     {
+        AreAlike = areAlike;
         if (_unseen is not var (host, process, watched)) return;
         watched = IsWatched(host, process) ? watched + step : TimeSpan.Zero;
         _unseen = areAlike || watched > NoticedWithin ? null : (host, process, watched);

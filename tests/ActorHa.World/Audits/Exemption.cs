@@ -27,6 +27,7 @@ public sealed class Exemption
     public static Exemption PlainQemuRanBefore { get; } = new(People);
     public static Exemption DiskUnderTwoNames { get; } = new(People);
     public static Exemption ReplicatedByPeople { get; } = new(People);
+    public static Exemption FailoverByHand { get; } = new(People);
     public static Exemption ForcedPowerOff { get; } = new(People);
     public static Exemption PlacedByPeople { get; } = new(People);
 

@@ -19,6 +19,9 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
     private ClusterConfig _config = ClusterConfig.None;
     private bool _isAccepted;
 
+    /// <summary>A person has moved the configuration, and the journal does not name that host as the source yet.</summary>
+    private bool _isMovedByHand;
+
     public void Committed(JournalEntry entry)
     {
         foreach (var applied in entry.Events.OfType<ConfigurationApplied>())
@@ -30,13 +33,14 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         _isAccepted |= entry.Command == "use copy" && entry.Events.OfType<VmWanted>().Any(e => e.Vm == replication.Vm);
         var changes = entry.Events.OfType<VmSourceChanged>().Where(e => e.Vm == replication.Vm).ToList();
         _stated.AddRange(changes);
+        if (changes.Count > 0) _isMovedByHand = false;
         // In observe mode only people fail over. They may have run the VM on the old source again before an entry could say so.
         _isAccepted |= State.IsObserving && changes.Exists(change => LacksWrites(change.Host));
         _givenUp.UnionWith(entry.Events.OfType<KeptCopyGivenUp>().Where(e => e.Vm == replication.Vm).Select(e => e.Copy));
     }
 
     /// <summary>A person has chosen the disks for the next start.</summary>
-    public void Accepted() => _isAccepted = true;
+    public void MovedByHand() => (_isAccepted, _isMovedByHand) = (true, true);
 
     public void Filled(SimMember host, bool isByPeople)
     {
@@ -62,8 +66,12 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
 
         if (process.ByHand && IsOutdated(host)) return;
         var lost = _newest.Except(first.Writes.Intersect(second.Writes));
-        var ahead = first.Snapshots[^1].ClockError - host.Machine.WallError;
-        var loss = lost.Max - lost.Min;
+        var newest = first.Snapshots.LastOrDefault();
+        var ahead = (newest?.ClockError ?? TimeSpan.Zero) - host.Machine.WallError;
+
+        // A single write, such as a rollback, is as far from the replica as the time since its snapshot.
+        var sent = newest?.Snapshot.TakenAt - newest?.ClockError;
+        var loss = lost.Max - (sent < lost.Min ? sent.Value : lost.Min);
         if (!process.ByHand && !lost.IsEmpty && WhyWrong(vm, loss, ahead, first.Writes.Max == second.Writes.Max) is { } why)
             Breach($"{vm} starts on {host.Name} without its writes from {lost.Min:T} to {lost.Max:T}, {why}");
         Wrote(host);
@@ -73,7 +81,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
 
     public void Overwritten(SimMember host, int disk, SimVolume old, bool isByPeople)
     {
-        if (OnlyIn(disk, old).Any(write => !_gone.Contains(write)) && !Exempt(Exemption.ReplicatedByPeople, isByPeople))
+        if (OnlyIn(disk, old).Any(write => !_gone.Contains(write)) && !MayBeOverwritten(host, isByPeople))
             Breach($"unsent writes of {replication.Vm} on {host.Name} are overwritten");
         if (isByPeople) GiveUp(disk, old);
     }
@@ -82,6 +90,14 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
     {
         if (!_givenUp.Contains(name)) Breach($"the copy {name} is discarded, though nobody has given it up");
         for (var disk = 0; disk < copy.Length; disk++) GiveUp(disk, copy[disk]);
+    }
+
+    /// <summary>The journal's source is protected against anybody's job, unless people fail the VM over themselves.</summary>
+    private bool MayBeOverwritten(SimMember host, bool isByPeople)
+    {
+        var isSource = State.Vm(replication.Vm).Replication?.Source == host.Name;
+        if (!isSource) return Exempt(Exemption.ReplicatedByPeople, isByPeople);
+        return Exempt(Exemption.FailoverByHand, isByPeople && (State.IsObserving || _isMovedByHand));
     }
 
     /// <summary>A person has destroyed this volume. What others have of its unsent writes need not be kept either.</summary>

@@ -48,6 +48,7 @@ internal static class ReplicationStories
         {
             "jobs" => mail.Zfs.Guests.SelectMany(guest => guest.Jobs).All(job => job.IsEnabled == w.Is(2, "enabled", "disabled")),
             "kept" => mail.PoolOf(w.MemberAt(2)).Kept.Count == (int)w.Number(3),
+            "held" => mail.PoolOf(w.MemberAt(2)).Hold is not null == w.Is(3, "yes", "no"),
             "has-write" => Has(mail.PoolOf(w.MemberAt(2)).Disks, w.Seconds(3)),
             "write-exists" => world.Hosts.SelectMany(host => mail.PoolOf(host).Copies).Any(copy => Has(copy, w.Seconds(2))),
             "loss-stated" => world.Audit.Counts.Events.GetValueOrDefault(nameof(VmSourceChanged)) > 0 == w.Is(2, "yes", "no"),

@@ -23,6 +23,7 @@ public sealed class SimReplication
     private SimMember _home;
     private (SimMember Host, BootId Boot)? _lock;
     private long _ticks;
+    private int _holds;
 
     /// <summary>It begins on its home, with complete replicas on up to two others.</summary>
     internal SimReplication(WorldModel world, VmName vm, int id, SimMember home)
@@ -78,7 +79,8 @@ public sealed class SimReplication
     /// <summary>A person moves the configuration file, and thereby accepts the loss of whatever that host's disks lack.</summary>
     public void MoveByHand(SimMember to)
     {
-        Audit.Accepted();
+        Audit.MovedByHand();
+        _world.Audit.Choices.Overruled(Vm);
         // ActorHa could not have disabled them.
         foreach (var job in Jobs.Where(job => job.IsEnabled)) job.ByPeopleFor = 0;
         MoveHome(to);
@@ -89,6 +91,28 @@ public sealed class SimReplication
     {
         FailsAfter = null;
         foreach (var job in Jobs.Where(job => job.Failure is not null)) job.Due = default;
+    }
+
+    /// <summary>
+    /// A person rolls the stopped guest back, or restores it. That changes its disks, and removes the snapshots of its jobs. It fails
+    /// during a run, and on disks that are held.
+    /// </summary>
+    internal void RollBackByHand(SimMember host)
+    {
+        var pool = PoolOf(host);
+        if (host != Home || IsLocked || pool.Hold is not null) return;
+        _world.Audit.Choices.Overruled(Vm);
+        Write(host);
+        for (var disk = 0; disk < 2; disk++) pool.Disks[disk] = pool.Disks[disk] is { } volume ? volume with { Snapshots = [] } : null;
+    }
+
+    /// <summary>Holds a new snapshot of a host's disks.</summary>
+    internal void Hold(SimMember host)
+    {
+        var (pool, hold) = (PoolOf(host), ++_holds);
+        pool.Hold = hold;
+        for (var disk = 0; disk < 2; disk++)
+            if (pool.Disks[disk] is { } volume) pool.Disks[disk] = volume with { HoldSnapshots = volume.HoldSnapshots.Add(hold) };
     }
 
     /// <summary>Follows a change of its name: the guest stays the same.</summary>
@@ -111,7 +135,7 @@ public sealed class SimReplication
         for (var disk = 0; disk < 2; disk++)
         {
             var sent = PoolOf(source).Disks[disk]!.With(snapshot).Pruned(job.Id);
-            if (!Receive(target, disk, PoolOf(source).Disks[disk] = sent, isByPeople)) return false;
+            if (IsRefused(target, disk, sent) || !Receive(target, disk, PoolOf(source).Disks[disk] = sent, isByPeople)) return false;
         }
 
         _lastRuns[(target, source)] = snapshot.Snapshot.TakenAt;
@@ -174,6 +198,7 @@ public sealed class SimReplication
         {
             if (sent[disk] is not { } volume) return "a volume does not exist";
             if (!Reaches(source, target) || FailsAfter == disk) return "the connection is broken";
+            if (IsRefused(target, disk, volume)) return "the dataset is busy";
             return Receive(target, disk, volume, isByPeople) ? null : "out of space";
         }
 
@@ -190,11 +215,17 @@ public sealed class SimReplication
             _lastRuns[(source, target)] = snapshot.Snapshot.TakenAt;
             for (var disk = 0; disk < 2; disk++)
             {
-                PoolOf(source).Disks[disk] = sent[disk]!.Pruned(job.Id) with { Writes = PoolOf(source).Disks[disk]!.Writes };
+                PoolOf(source).Disks[disk] = PoolOf(source).Disks[disk]! with { Snapshots = sent[disk]!.Pruned(job.Id).Snapshots };
                 PoolOf(target).Disks[disk] = PoolOf(target).Disks[disk]?.Pruned(job.Id);
             }
         }
     }
+
+    /// <summary>A receive destroys the snapshots that its sender lacks, and fails on a held one (OpenZFS, dmu_recv_end_check).</summary>
+    private bool IsRefused(SimMember target, int disk, SimVolume sent) =>
+        PoolOf(target) is { Hold: { } hold } pool
+        && pool.Disks[disk]?.HoldSnapshots.Contains(hold) == true
+        && !sent.HoldSnapshots.Contains(hold);
 
     private bool Receive(SimMember target, int disk, SimVolume volume, bool isByPeople)
     {

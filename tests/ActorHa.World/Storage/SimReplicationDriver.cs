@@ -46,6 +46,7 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
                 return;
             }
 
+            replication.Hold(host);
             Then(Moment, () =>
             {
                 if (IsOver()) return;
@@ -56,6 +57,7 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
 
         bool IsOver()
         {
+            if (replication.Home == host) replication.Hold(host);
             if (replication.Home == host) answer(ReplicationAnswer.Done with { Snapshot = _pool.Common });
             else if (WhyNoTakeover(step) is { } why) answer(new(why));
             else return false;
@@ -65,6 +67,7 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
 
     private bool RollBack(ReplicaSnapshot snapshot)
     {
+        _pool.Hold = null;
         if (replication.Zfs.RefusingRollbacks.Contains(host)) return false;
         for (var disk = 0; disk < 2; disk++) replication.Set(host, disk, _pool.Disks[disk]!.RolledBack(snapshot));
         return true;
@@ -76,7 +79,8 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
         if (host.Mind?.State.Config.Hosts.ContainsKey(replication.Home.Name) == false)
             return $"Proxmox has it on {replication.Home.Name}, which is not a host of this cluster";
         if (step.WhyNoStart(host.Machine.Lacks(replication.Vm) ? "its disk" : null) is { } lack) return lack;
-        if (replication.Reaches(host, replication.Home)) return $"{step.Peer} is online";
+        if (!step.IsPeerRunning && replication.Reaches(host, replication.Home)) return $"{step.Peer} is online";
+        if (step.IsPeerRunning && replication.Home.Hypervisor.HasTask(replication.Vm)) return $"a task on {step.Peer} has locked it";
         return _pool.Disks.Contains(null) ? "a disk is missing" : step.WhyNot(_pool.Common);
     }
 

@@ -12,6 +12,7 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
     private static readonly TimeSpan MountsAfter = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<VmName, DiskSet> _used = [];
+    private readonly Dictionary<SimReplication, long> _held = [];
 
     private SimStorage Storage => world.Storage;
 
@@ -35,6 +36,7 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
     internal void Begin()
     {
         _used.Clear();
+        _held.Clear();
         if (!member.IsHost || !Storage.HasDrivers) return;
         member.Every(() => LookEvery, () =>
         {
@@ -44,6 +46,7 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
                 foreach (var replica in ReplicasOf(Storage.Configured(vm) ?? DiskSet.Empty)) replica.Demote(member);
             foreach (var guest in Storage.Zfs.Guests.Where(guest => facts.ContainsKey(guest.Vm)))
                 facts = facts.SetItem(guest.Vm, facts[guest.Vm] with { Replication = new SimReplicationDriver(guest, member).Look() });
+            if (member.Mind is { View.Quorate: true, ReadOnly: null }) Storage.Zfs.Guests.ForEach(guest => FollowHold(s, guest));
             var unmanaged = FactsOf(new(DrbdCopies.Unmanaged(s)));
             member.PostLater(world.UpTo(TimeSpan.FromSeconds(2)), member, new StorageReported(facts) { UnmanagedReplicas = unmanaged });
         });
@@ -90,6 +93,22 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
     internal void Release(VmName vm)
     {
         foreach (var replica in ReplicasOf(_used.GetValueOrDefault(vm) ?? Storage.Configured(vm) ?? DiskSet.Empty)) replica.Demote(member);
+    }
+
+    /// <summary>As the agent's <c>DiskHoldKeeper</c> does.</summary>
+    private void FollowHold(ClusterState s, SimReplication guest)
+    {
+        var need = DiskHolds.Of(s, guest.Vm, member.Name);
+        if (need == HoldNeed.None) guest.PoolOf(member).Hold = null;
+        if (need != HoldNeed.Held)
+        {
+            _held.Remove(guest);
+            return;
+        }
+
+        var since = s.Vm(guest.Vm).Replication!.Since;
+        if (_held.GetValueOrDefault(guest) != since) guest.Hold(member);
+        _held[guest] = since;
     }
 
     private string IdOf(string disk) =>

@@ -66,6 +66,9 @@ public sealed class SimPool
     /// <summary>The copies that were kept, by name.</summary>
     public SortedDictionary<string, SimVolume?[]> Kept { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The number of the held snapshot of its disks; null = they have none.</summary>
+    public int? Hold { get; internal set; }
+
     /// <summary>The disks, and the kept copies.</summary>
     internal IEnumerable<SimVolume?[]> Copies => Kept.Values.Append(Disks);
 
@@ -87,6 +90,9 @@ public sealed record SimSnapshot(ReplicaSnapshot Snapshot, string Job, TimeSpan 
 public sealed record SimVolume(ImmutableSortedSet<DateTimeOffset> Writes, ImmutableList<SimSnapshot> Snapshots)
 {
     internal static readonly SimVolume Empty = new([], []);
+
+    /// <summary>The snapshots of all its holds. They are sent with the volume, but are held only where they were taken.</summary>
+    internal ImmutableHashSet<int> HoldSnapshots { get; init; } = [];
 
     internal SimVolume With(SimSnapshot snapshot) => this with { Snapshots = Snapshots.Add(snapshot with { Writes = Writes }) };
 

@@ -109,6 +109,10 @@ public sealed class HypervisorTasks
             case (TaskScript.StopBackup or TaskScript.Rollback, not null):
                 End(process, Moment, () => Hypervisor.Later(Moment, () => Start(_ => Finish(_takes), epoch: RestoredEpoch(process))));
                 break;
+            case (TaskScript.Rollback, null):
+                SimReplication.Of(_world, _vm)?.RollBackByHand(_host);
+                Finish(_takes);
+                break;
             case (TaskScript.Hibernate, not null):
                 Hypervisor.Step("save", _takes, () => Hibernate(process));
                 break;

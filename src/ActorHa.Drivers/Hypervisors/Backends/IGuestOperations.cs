@@ -15,6 +15,9 @@ internal interface IGuestOperations
     /// <summary>The hypervisor's replication of local disks; null if it has none.</summary>
     IReplicatesDisks? Replication => null;
 
+    /// <summary>The holds on its replicated disks; null if it replicates none.</summary>
+    IHoldsDisks? Holds => null;
+
     /// <summary>See <see cref="IFollowsOperations.Know"/>.</summary>
     void KnowPlaces(IReadOnlyDictionary<VmName, VmPlace> places)
     {

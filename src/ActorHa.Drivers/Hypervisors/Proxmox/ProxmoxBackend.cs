@@ -39,7 +39,8 @@ internal abstract class ProxmoxBackend : IProxmoxGuests, IAsyncDisposable
         Pve = new(options, kind, device, this);
         Operations = new(Pve, this);
         Migrations = new(Pve, migrationOptions);
-        Replication = new ProxmoxReplicator(Pve, this, Migrations);
+        var replicator = new ProxmoxReplicator(Pve, this, Migrations);
+        (Replication, Holds) = (replicator, replicator);
         QuorumDevice = new ProxmoxQuorumDevice(Pve.Quorum);
         _permits = new(options.Qemu.RuntimeDirectory);
         _inventory = new(Pve.Files, Pve.Self);
@@ -49,6 +50,9 @@ internal abstract class ProxmoxBackend : IProxmoxGuests, IAsyncDisposable
     public string Driver => Pve.Files.Kind.Driver;
 
     public IReplicatesDisks Replication { get; }
+
+    /// <inheritdoc/>
+    public IHoldsDisks Holds { get; }
 
     public IHasQuorumDevice QuorumDevice { get; }
 

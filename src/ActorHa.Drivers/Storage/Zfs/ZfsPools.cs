@@ -37,12 +37,21 @@ internal sealed class ZfsPools(StorageSystem system, string program)
     /// <summary>Rolls a dataset back, and destroys its newer snapshots.</summary>
     public void RollBack(string dataset, string snapshot) => Change("rollback", "-r", $"{dataset}@{snapshot}");
 
-    /// <summary>Does nothing to a file system that is not mounted.</summary>
-    public void Unmount(string dataset)
+    /// <summary>Takes snapshots in one pool, and keeps them from being destroyed.</summary>
+    public void SnapshotAndHold(string tag, string[] snapshots)
     {
-        var result = system.Run(ChangeTimeout, [program, "unmount", dataset]);
-        if (!result.Errors.Contains("not currently mounted", StringComparison.Ordinal)) StorageSystem.Checked(program, result);
+        Change(["snapshot", .. snapshots]);
+        Change(["hold", tag, .. snapshots]);
     }
+
+    /// <summary>Ends a hold; false if the snapshot has none with this tag.</summary>
+    public bool Release(string tag, string snapshot) => TryChange("no such tag", "release", tag, snapshot);
+
+    /// <summary>Destroys a snapshot, unless it is gone. If somebody holds it, ZFS destroys it after their release.</summary>
+    public void DestroySnapshot(string snapshot) => TryChange("could not find any snapshots", "destroy", "-d", snapshot);
+
+    /// <summary>Does nothing to a file system that is not mounted.</summary>
+    public void Unmount(string dataset) => TryChange("not currently mounted", "unmount", dataset);
 
     public void CreateVolume(string dataset, string size) => Change("create", "-V", size, dataset);
 
@@ -54,11 +63,17 @@ internal sealed class ZfsPools(StorageSystem system, string program)
     /// <summary>Destroys a dataset with its snapshots. Fails while the volume is open or has a clone.</summary>
     public void Destroy(string dataset) => Change("destroy", "-r", dataset);
 
-    private void Change(params string[] words)
+    private void Change(params string[] words) => TryChange(harmlessError: null, words);
+
+    /// <summary>False if <c>zfs</c> has failed with that error. Any other failure throws.</summary>
+    private bool TryChange(string? harmlessError, params string[] words)
     {
         try
         {
-            system.Ask(ChangeTimeout, [program, .. words]);
+            var result = system.Run(ChangeTimeout, [program, .. words]);
+            if (harmlessError is not null && result.Errors.Contains(harmlessError, StringComparison.Ordinal)) return false;
+            StorageSystem.Checked(program, result);
+            return true;
         }
         finally
         {

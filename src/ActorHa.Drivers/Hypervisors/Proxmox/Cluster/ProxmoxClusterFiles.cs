@@ -121,6 +121,13 @@ internal sealed class ProxmoxClusterFiles(string root, MemberName self)
     /// <summary>The storages of <c>storage.cfg</c>, by name.</summary>
     internal IReadOnlyDictionary<string, ProxmoxStorage> Storages() => ProxmoxStorage.ByName(Text("storage.cfg"));
 
+    /// <summary>The datasets of the ZFS storages that a host has.</summary>
+    internal IEnumerable<string> ZfsPoolsOf(MemberName host)
+    {
+        var own = Storages().Values.Where(storage => !storage.IsDisabled && storage.IsFor(NodeOf(host)));
+        return own.Select(storage => storage.ZfsPool).OfType<string>().Distinct();
+    }
+
     /// <summary>The replication jobs that copy a VM's local disks to other nodes.</summary>
     internal List<ProxmoxReplicationJob> JobsOf(string id) =>
         [.. ProxmoxReplicationJob.Read(Text("replication.cfg")).Where(job => job.Guest == id)];

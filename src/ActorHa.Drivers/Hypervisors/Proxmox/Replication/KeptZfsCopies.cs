@@ -78,11 +78,8 @@ internal sealed partial class KeptZfsCopies(ProxmoxClusterFiles files, ZfsPools 
     }
 
     /// <summary>All pools of this node, because the VM's disks may have changed their storage since.</summary>
-    private List<ZfsPool> Pools(ReplicatedVm vm)
-    {
-        var own = files.Storages().Values.Where(storage => !storage.IsDisabled && storage.IsFor(files.NodeOf(self)));
-        return [.. own.Select(s => s.ZfsPool).OfType<string>().Union(vm.Disks.Select(d => d.Pool)).Select(zfs.Find).OfType<ZfsPool>()];
-    }
+    private List<ZfsPool> Pools(ReplicatedVm vm) =>
+        [.. files.ZfsPoolsOf(self).Union(vm.Disks.Select(disk => disk.Pool)).Select(zfs.Find).OfType<ZfsPool>()];
 
     private IEnumerable<KeptZfsVolume> Volumes(ReplicatedVm vm) => AllVolumes(vm).Where(kept => kept.Guest == vm.Id);
 

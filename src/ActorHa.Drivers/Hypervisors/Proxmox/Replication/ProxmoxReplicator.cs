@@ -9,7 +9,7 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
 /// <summary>Guests whose ZFS volumes Proxmox replicates. The node that has the configuration has the current data.</summary>
-internal sealed class ProxmoxReplicator : IReplicatesDisks
+internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
 {
     private readonly ProxmoxContext _pve;
     private readonly ProxmoxMigrations _migrations;
@@ -17,6 +17,7 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks
     private readonly ReplicaTakeover _takeover;
     private readonly ZfsPools _zfs;
     private readonly KeptZfsCopies _kept;
+    private readonly ZfsHolds _holds;
     private readonly ReplicaSpaceCheck _poolSpace;
     private readonly ReplicationStepWaiter _waits;
     private readonly ConcurrentDictionary<string, SingleFlightWorker<ReplicationFacts>> _replicaLooks = new();
@@ -28,10 +29,11 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks
         _migrations = migrations;
         _zfs = new(new StorageSystem(), pve.Options.Zfs);
         _kept = new(pve.Files, _zfs, pve.Self, pve.Log);
+        _holds = new(pve.Files, _zfs, pve.Self, pve.Log);
         _poolSpace = new(pve.Options.Directory, _zfs, _kept, pve.Self);
         _waits = new(pve.Options);
         _checks = new(pve, guests, _waits);
-        _takeover = new(pve, _zfs, _waits, _checks);
+        _takeover = new(pve, _zfs, _holds, _waits, _checks);
     }
 
     /// <inheritdoc/>
@@ -65,6 +67,35 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks
             _zfs.Forget();
         }
     });
+
+    /// <inheritdoc/>
+    public Task HoldDisksAsync(VmDefinition definition, CancellationToken cancel) => OnThreadAsync(() =>
+    {
+        lock (_steps.GetOrAdd(definition.Text, _ => new())) _holds.Hold(_pve.ReplicationOf(definition.Text));
+    }, cancel);
+
+    /// <inheritdoc/>
+    public Task EndHoldsAsync(Func<string, bool> isNeeded, CancellationToken cancel) => OnThreadAsync(() =>
+    {
+        // A host without Proxmox has no holds.
+        if (Directory.Exists(_pve.Options.Directory)) _holds.EndUnless(isNeeded);
+    }, cancel);
+
+    private static async Task OnThreadAsync(Action work, CancellationToken cancel)
+    {
+        try
+        {
+            await HostStorage.OnThread(() =>
+            {
+                work();
+                return true;
+            }).WaitAsync(cancel);
+        }
+        catch (UnauthorizedAccessException e)
+        {
+            throw new IOException(e.Message, e);
+        }
+    }
 
     private ReplicationFacts FactsOf(string id)
     {

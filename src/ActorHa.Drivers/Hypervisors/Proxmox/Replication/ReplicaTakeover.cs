@@ -5,7 +5,8 @@ using ActorHa.Drivers.Storage.Zfs;
 namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
 /// <summary>Makes this host's replica a VM's disks. Each refusal is an <see cref="IOException"/>.</summary>
-internal sealed class ReplicaTakeover(ProxmoxContext pve, ZfsPools zfs, ReplicationStepWaiter waits, ReplicationPreconditions checks)
+internal sealed class ReplicaTakeover(
+    ProxmoxContext pve, ZfsPools zfs, ZfsHolds holds, ReplicationStepWaiter waits, ReplicationPreconditions checks)
 {
     /// <summary>See <see cref="ReplicationAction.TakeOver"/>. Returns the common snapshot.</summary>
     internal ReplicaSnapshot? TakeOver(string id, ReplicationStep step, CancellationToken cancel)
@@ -16,13 +17,15 @@ internal sealed class ReplicaTakeover(ProxmoxContext pve, ZfsPools zfs, Replicat
             waits.Until(() => pve.Quorum.Ensure(cancel)?.Why, cancel);
             if (checks.CurrentReplicationOf(id, cancel) is var own && own.File.Node == pve.Self)
             {
+                Hold(own);
                 CreateCloudInit(own);
                 return own.CommonSnapshot(zfs);
             }
         }
 
         var from = UsableReplica(id, step, cancel).Vm.File.Node;
-        string? WhyOnline() => pve.Quorum.Ensure(cancel)?.Why ?? (pve.Files.IsOnline(from) ? $"Proxmox still sees {from} online" : null);
+        bool IsOnline() => !step.IsPeerRunning && pve.Files.IsOnline(from);
+        string? WhyOnline() => pve.Quorum.Ensure(cancel)?.Why ?? (IsOnline() ? $"Proxmox still sees {from} online" : null);
         // With a proof, pvesr can load while Proxmox is still waiting for the dead node.
         if (!pve.Hosts.IsProvenOff(from)) waits.Until(WhyOnline, cancel);
         waits.Until(() => pve.Quorum.Ensure(cancel)?.Why ?? pve.Jobs.Disable(pve.Files.JobsOf(id)), cancel);
@@ -30,11 +33,13 @@ internal sealed class ReplicaTakeover(ProxmoxContext pve, ZfsPools zfs, Replicat
 
         // Seconds have passed, and only now can no further receive begin.
         var (vm, common) = UsableReplica(id, step, cancel);
-        if (step.RollbackTarget(common) is { } snapshot)
-        {
-            foreach (var disk in vm.Disks) zfs.RollBack(disk.Dataset, snapshot.Name);
-            pve.Log($"the disks of VM {id} were rolled back to {snapshot.Name}");
-        }
+        var target = step.RollbackTarget(common);
+        if (target is not null) RollBack(vm, target);
+        Hold(vm);
+
+        // A run that a running node had begun before its job was disabled may have sent a disk between the rollback and the hold.
+        if (step.IsPeerRunning && target is not null && vm.HasSnapshotAfter(target, zfs))
+            throw new IOException($"a run of its job has changed the disks of VM {id} meanwhile");
 
         // Cached pages outlast a rollback and a receive (OpenZFS issue 10931). Proxmox mounts the file system again at the start.
         foreach (var disk in vm.Disks.Where(disk => disk.IsFileSystem)) zfs.Unmount(disk.Dataset);
@@ -52,6 +57,26 @@ internal sealed class ReplicaTakeover(ProxmoxContext pve, ZfsPools zfs, Replicat
         pve.Network.Fetched(id);
         CreateCloudInit(vm);
         return common;
+    }
+
+    private void RollBack(ReplicatedVm vm, ReplicaSnapshot snapshot)
+    {
+        holds.End(vm);
+        foreach (var disk in vm.Disks) zfs.RollBack(disk.Dataset, snapshot.Name);
+        pve.Log($"the disks of VM {vm.Id} were rolled back to {snapshot.Name}");
+    }
+
+    /// <summary>A failure does not keep the guest down. The agent holds the disks again after the takeover, or raises an alarm.</summary>
+    private void Hold(ReplicatedVm vm)
+    {
+        try
+        {
+            holds.Hold(vm);
+        }
+        catch (IOException e)
+        {
+            pve.Log($"the disks of VM {vm.Id} could not be held: {e.Message}");
+        }
     }
 
     /// <summary>
@@ -91,6 +116,9 @@ internal sealed class ReplicaTakeover(ProxmoxContext pve, ZfsPools zfs, Replicat
     {
         var vm = pve.ReplicationOf(id);
         if ((vm.WhyNotOn(step.Peer) ?? pve.Starter.WhyNever(id, vm.File) ?? vm.Unreplicated) is { } why) throw new IOException(why);
+        var mayHaveTask = step.IsPeerRunning && vm.File.Lock is not null;
+        if (mayHaveTask && ProxmoxLocks.HeldElsewhere(id, vm.File, vm.File.Node) is { IsBlocked: true } task)
+            throw new IOException(task.Why);
         if (step.WhyNoStart(MissingForStart(vm, cancel)) is { } lack) throw new IOException(lack);
         checks.MustBeStopped(id);
         waits.EndReceives(id, cancel);

@@ -92,6 +92,10 @@ internal sealed class ReplicatedVm
     internal ReplicaSnapshot? CommonSnapshot(ZfsPools zfs) => ReplicaSnapshot.NewestCommon(
         Disks.ConvertAll(disk => (disk.In(zfs)?.Snapshots ?? []).Select(SnapshotOf).OfType<ReplicaSnapshot>().ToList()));
 
+    /// <summary>Whether any disk on this host has a snapshot of a later run.</summary>
+    internal bool HasSnapshotAfter(ReplicaSnapshot snapshot, ZfsPools zfs) =>
+        Disks.SelectMany(disk => disk.In(zfs)?.Snapshots ?? []).Any(name => SnapshotOf(name)?.TakenAt > snapshot.TakenAt);
+
     private void Add(ProxmoxDrive drive, ProxmoxStorage storage)
     {
         Disks.Add(new(storage.ZfsPool!, ProxmoxVolume.NameOf(drive.Volume)) { IsSparse = storage.IsSparse, Size = SizeOf(drive) });

@@ -29,7 +29,7 @@ internal sealed record ReplicationProcess(int Pid, string[] Call)
     /// <summary>Whether it changes a VM's volumes or jobs as our steps do. It may have outlived the agent that called it.</summary>
     internal bool Changes(string id) => Call switch
     {
-        ["zfs", "rollback" or "unmount" or "create" or "rename" or "destroy" or "set", .., var dataset] =>
+        ["zfs", "rollback" or "unmount" or "create" or "rename" or "destroy" or "set" or "snapshot" or "hold", .., var dataset] =>
             dataset.Contains($"vm-{id}-", StringComparison.Ordinal) || dataset.Contains($"subvol-{id}-", StringComparison.Ordinal),
         ["pvesr", "enable" or "disable", var job] => job.Split('-')[0] == id,
         _ => false,

@@ -1,0 +1,69 @@
+using ActorHa.Core;
+
+namespace ActorHa.World;
+
+/// <summary>I8: after <c>vm start --use-copy-on</c>, ActorHa starts the guest on the chosen copy, and on none that was given up.</summary>
+internal sealed class ChosenCopyAudit(WorldModel world) : GuaranteeAudit(world, "I8")
+{
+    /// <summary>The choices that were recorded, until the guest has run.</summary>
+    private readonly Dictionary<VmName, (SimMember Host, string Definition)> _choices = [];
+
+    /// <summary>The commands that were given. The explanation of an entry tells which of them it answers.</summary>
+    private readonly HashSet<UseCopy> _commands = [];
+
+    public void CommandGiven(Command command)
+    {
+        if (command is UseCopy choice) _commands.Add(choice);
+    }
+
+    /// <summary>A person has moved the configuration of a replicated VM, or has changed its disks, and so has chosen anew.</summary>
+    public void Overruled(VmName vm) => _choices.Remove(vm);
+
+    public void Executes(SimMachine machine, SimProcess process, bool isOurs)
+    {
+        var host = World.Member(machine.Name);
+        if (!_choices.Remove(process.Vm, out var choice) || !isOurs || choice.Host == host) return;
+        if (HasOtherData(process, host, choice.Host))
+            Breach($"{process.Vm} starts on the copy of {host.Name}, though an operator has chosen that of {choice.Host.Name}");
+    }
+
+    internal override void OnEntry(ClusterState before, SimMember by, JournalEntry entry)
+    {
+        if (entry.Command == "use copy") Choose(before, entry);
+        foreach (var applied in entry.Events.OfType<ConfigurationApplied>())
+            foreach (var (vm, choice) in _choices.ToList())
+            {
+                var isSameGuest = applied.Config.Vms.GetValueOrDefault(vm)?.Definition == choice.Definition;
+                if (!isSameGuest || !applied.Config.Hosts.ContainsKey(choice.Host.Name)) _choices.Remove(vm);
+            }
+
+        // In observe mode people fail a replicated VM over with its hypervisor.
+        if (entry.Events.OfType<ProtectionEnded>().Any()) World.Storage.Zfs.Guests.ForEach(guest => Overruled(guest.Vm));
+    }
+
+    internal override void OnEntriesLost() => _choices.Clear();
+
+    private void Choose(ClusterState s, JournalEntry entry)
+    {
+        var words = entry.Because.Split(' ', ',');
+        var (vm, host, _) = _commands.First(one => words.Contains(one.Vm.Value) && words.Contains(one.Host.Value));
+        _choices[vm] = (World.Member(host), s.Config.Vms[vm].Definition);
+
+        // Older members keep a choice only in some cases (docs/storage.md).
+        if (World.Members.Any(member => member.AgentVersion < Readers.Today)) _choices.Remove(vm);
+    }
+
+    /// <summary>A copy that a migration or a resynchronisation has made from the chosen one has no other data.</summary>
+    private bool HasOtherData(SimProcess process, SimMember host, SimMember chosen)
+    {
+        if (SimReplication.Of(World, process.Vm) is { } zfs)
+        {
+            var writes = zfs.PoolOf(host).Disks[0]?.Writes ?? [];
+            return !zfs.PoolOf(chosen).Copies.Any(copy => copy[0]?.Writes.IsSupersetOf(writes) == true);
+        }
+
+        var disks = World.Storage.DisksOf(process);
+        return World.Storage.Namesakes.Exists(namesake => disks.Has(namesake.Name) && !namesake.IsShared)
+            || World.Storage.Replicas.Exists(replica => disks.Has(replica.Name) && !replica.Audit.AreAlike);
+    }
+}
