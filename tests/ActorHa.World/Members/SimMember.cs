@@ -17,6 +17,7 @@ public sealed partial class SimMember : ILetterBox
     private SimTimer? _turn;
     private bool _draining;
     private bool _unwell;
+    private bool _hasStoredReports;
     private Instant _busyUntil;
     private BootId? _firstOf;
     private int _runs;
@@ -242,6 +243,7 @@ public sealed partial class SimMember : ILetterBox
         MindStuck = false;
         Life++;
         _letters.Clear();
+        _hasStoredReports = false;
         Heart.End();
         Fencers.End();
         Supervisors.End();
@@ -292,15 +294,31 @@ public sealed partial class SimMember : ILetterBox
     void ILetterBox.Take(object message)
     {
         if (Mind is null || MindStuck) return;
+        if (message is VmStatusReported report) StoreReport(Mind, report);
+        else RunEngine(Mind, message);
+    }
+
+    /// <summary>As in <c>QuorumActor</c>, the reports that are waiting in the mailbox share one run of the engine.</summary>
+    private void StoreReport(DecisionEngine engine, VmStatusReported report)
+    {
+        engine.Store(report, Machine.Now);
+        if (_hasStoredReports) return;
+        _hasStoredReports = true;
+        Tell(new ReportsStored());
+    }
+
+    private void RunEngine(DecisionEngine engine, object message)
+    {
         var life = Life;
         var rests = message is DecisionTick && _world.Cadence.Mind is null;
-        if (rests && Mind.NextTurn > Machine.Now && Waited <= View.TooLate) { _turn!.Set(Mind.NextTurn.Value - Machine.Now); return; }
+        if (rests && engine.NextTurn > Machine.Now && Waited <= View.TooLate) { _turn!.Set(engine.NextTurn.Value - Machine.Now); return; }
+        _hasStoredReports = false;
         if (message is AppendSettled { Fate: AppendFate.Committed }) _world.Audit.Appends.Acknowledged(this);
         if (message is QuorumProbeSettled { Accepted: true, Sent: var sent }) _world.Audit.Appends.Accepted(this, sent);
         IReadOnlyList<QuorumEffect> effects;
         try
         {
-            effects = Mind.Receive((QuorumMessage)message, Machine.Now, _world.Wall + Machine.WallError, Waited);
+            effects = engine.Receive((QuorumMessage)message, Machine.Now, _world.Wall + Machine.WallError, Waited);
         }
         catch (InvariantException e)
         {
@@ -309,7 +327,7 @@ public sealed partial class SimMember : ILetterBox
             return;
         }
         Turned = Machine.Now;
-        if (rests) _turn!.Set(Mind.NextTurn!.Value - Machine.Now);
+        if (rests) _turn!.Set(engine.NextTurn!.Value - Machine.Now);
         foreach (var effect in effects)
         {
             if (life != Life) return;
