@@ -46,7 +46,7 @@ internal sealed class DiskUsers
             // A VM that runs nowhere does not need the disks of its former definition, which another VM may have by now.
             var names = Presence.IsAnywhere(s, vm) ? NeededBy(vm).Union(state.Writes) : NeededBy(vm);
             var identities = VmStorage.IdentitiesOf(state).Where(disk => names.Has(disk.Name));
-            _needs[vm] = NeededBy(vm).Union(new(identities.Select(disk => disk.Id)));
+            _needs[vm] = NeededBy(vm).Union(DiskIds.Of(identities));
         }
         foreach (var (vm, state) in s.Derived.Vms)
         {

@@ -82,6 +82,9 @@ public sealed class Feature
     /// <summary>A drill can use a single fence level, as <c>actorha selftest</c> needs.</summary>
     public static Feature DrillOfOneLevel { get; } = new("0.6.0");
 
+    /// <summary>The record of a file on NFS has <see cref="DiskIdentity.NfsId"/>.</summary>
+    public static Feature NfsIds { get; } = new("0.7.0");
+
     /// <summary>Its name in a message.</summary>
     public string Name { get; }
 

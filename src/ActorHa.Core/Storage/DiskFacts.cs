@@ -46,7 +46,15 @@ public sealed record DiskFacts
 /// <param name="Name">The disk in the definition.</param>
 /// <param name="Id">The same under any name, such as a LUN's WWID.</param>
 /// <param name="IsExact">It is also the same on every host that has this disk, so a different ID means a different disk.</param>
-public sealed record DiskIdentity(string Name, string Id, bool IsExact);
+public sealed record DiskIdentity(string Name, string Id, bool IsExact)
+{
+    /// <summary>
+    /// A second ID of a file on NFS, which does not contain the server's address: the mount's server name, the path on the server, the
+    /// export's FSID and the file's inode. Null = the disk is not on NFS, one of these is unknown, or an older version has recorded it.
+    /// </summary>
+    [Since("0.7.0")]
+    public string? NfsId { get; init; }
+}
 
 /// <summary>A disk that may have other data on another host. See <see cref="VmConfig.SharedDevices"/>.</summary>
 /// <param name="Name">The disk in the definition.</param>

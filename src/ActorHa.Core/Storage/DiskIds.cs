@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace ActorHa.Core;
 
 /// <summary>How the disk that a host has under a name relates to the recorded one.</summary>
@@ -9,7 +11,7 @@ internal enum DiskMatch
     /// <summary>A new local file instead of a local file, or a new volume in the same volume group, as a restore leaves it.</summary>
     Recreated,
 
-    /// <summary>A file on another server or export. That may also be a second address of the same server.</summary>
+    /// <summary>A file on another server or export. That may also be the same server under another name and address.</summary>
     OtherShare,
 
     /// <summary>Another device, or another kind of storage.</summary>
@@ -32,10 +34,19 @@ public static class DiskIds
     {
         if (facts.IdentityOf(recorded.Name) is not { } found) return null;
         if (recorded.Id == found.Id) return DiskMatch.Same;
+        if (found.NfsId is not null && recorded.NfsId == found.NfsId) return DiskMatch.Same;
         if (recorded.IsExact != found.IsExact) return DiskMatch.Other;
         if (!found.IsExact) return CommonPart(recorded.Id) == CommonPart(found.Id) ? DiskMatch.Same : DiskMatch.OtherShare;
         return PlaceOf(found.Id) is { } place && place == PlaceOf(recorded.Id) ? DiskMatch.Recreated : DiskMatch.Other;
     }
+
+    /// <summary>All IDs of these disks. Two disks that have one in common are the same.</summary>
+    internal static DiskSet Of(IEnumerable<DiskIdentity> disks) =>
+        new(disks.SelectMany(disk => new[] { disk.Id, disk.NfsId }).OfType<string>());
+
+    /// <summary>These identities, without the IDs that a member cannot read yet.</summary>
+    internal static ImmutableArray<DiskIdentity> Recordable(ClusterState s, ImmutableArray<DiskIdentity> disks) =>
+        disks.All(disk => disk.NfsId is null) || s.AllHave(Feature.NfsIds) ? disks : [.. disks.Select(disk => disk with { NfsId = null })];
 
     /// <summary>What stays of an ID when its disk is deleted and created again; null = nothing.</summary>
     private static string? PlaceOf(string id)

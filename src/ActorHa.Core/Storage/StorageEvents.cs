@@ -31,7 +31,8 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
     internal static VmStorage? Of(ClusterState s, VmName vm, MemberName host, DiskFacts facts, bool isInUse = true)
     {
         var before = facts.Missing.IsEmpty ? null : s.Vm(vm).Storage;
-        var identities = facts.Identities.AddRange(before?.Identities.Where(disk => facts.Missing.Has(disk.Name)) ?? []);
+        var identities = DiskIds.Recordable(s, facts.Identities)
+            .AddRange(before?.Identities.Where(disk => facts.Missing.Has(disk.Name)) ?? []);
         var doubts = Recordable(s, facts.Doubts)
             .RemoveAll(disk => facts.DoubtedByAll.Has(disk.Name))
             .AddRange(before?.Doubts.Where(disk => facts.Missing.Has(disk.Name)) ?? []);

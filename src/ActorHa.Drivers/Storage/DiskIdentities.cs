@@ -53,11 +53,25 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
         if (system.DeviceOf(real) is { } device) return OfDevice(device) is { } id ? new(path, PlainText.Short(id), IsExact: true) : null;
         if (IsDevice(real) || Mount.Of(system, real) is not { } mount) return null;
         if (mount.IsLocal) return RootSquashFileAccess.Identify(real) is { } file ? new(path, file, IsExact: true) : null;
-        // Two hosts may reach one server by different addresses.
-        var source = mount["addr"] is { } server && mount.Type is "nfs" or "nfs4"
-            ? $"{server}:{mount.Source[(mount.Source.IndexOf(':', mount.Source.IndexOf(']') + 1) + 1)..]}"
-            : $"{mount.Type}:{mount.Source}";
-        return new(path, $"{source}/{Path.GetRelativePath(mount.Place, real)}", IsExact: false);
+        var inMount = Path.GetRelativePath(mount.Place, real);
+        if (mount is not { Type: "nfs" or "nfs4" } || mount["addr"] is not { } address)
+            return new(path, $"{mount.Type}:{mount.Source}/{inMount}", IsExact: false);
+
+        // An IPv6 address has colons of its own, and stands in brackets.
+        var colon = mount.Source.IndexOf(':', mount.Source.IndexOf(']') + 1);
+        var server = mount.Source[..Math.Max(colon, 0)].ToLowerInvariant();
+        var onServer = $"{mount.Source[(colon + 1)..]}/{inMount}";
+        return new(path, $"{address}:{onServer}", IsExact: false) { NfsId = NfsIdOf($"{server}:{onServer}", mount, real) };
+    }
+
+    /// <summary>See <see cref="DiskIdentity.NfsId"/>. Journals contain it, so its form cannot change.</summary>
+    private string? NfsIdOf(string name, Mount mount, string real)
+    {
+        // The columns are NV, SERVER, PORT, DEV, FSID and FSC (fs/nfs/client.c).
+        var fsid = (system.Read("/proc/fs/nfsfs/volumes") ?? "").Split('\n')
+            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .FirstOrDefault(columns => columns.Length > 4 && columns[3] == mount.Number)?[4];
+        return fsid is not null && RootSquashFileAccess.InodeOf(real) is { } inode ? $"{name} (FSID {fsid}, inode {inode})" : null;
     }
 
     /// <summary>

@@ -12,6 +12,9 @@ internal sealed partial record Mount(string Place, string Type, string Source, s
     /// <summary>The mount's device or export, without a folder.</summary>
     public string Device { get; private init; } = "";
 
+    /// <summary>The kernel's number of the file system, as <c>MAJOR:MINOR</c>.</summary>
+    public string Number { get; private init; } = "";
+
     /// <summary>Only one host can have it mounted.</summary>
     public bool IsLocal => Type is "ext2" or "ext3" or "ext4" or "xfs" or "btrfs" or "zfs" or "f2fs" or "tmpfs";
 
@@ -33,10 +36,12 @@ internal sealed partial record Mount(string Place, string Type, string Source, s
     {
         foreach (var line in (system.Read("/proc/self/mountinfo") ?? "").Split('\n'))
             if (line.Split(" - ", 2) is [var left, var right]
-                && left.Split(' ') is [_, _, _, var root, var place, ..] && right.Split(' ') is [var type, var source, var options])
+                && left.Split(' ') is [_, _, var number, var root, var place, ..]
+                && right.Split(' ') is [var type, var source, var options])
                 yield return new(Unescape(place), type, Unescape(source.TrimEnd('/') + root.TrimEnd('/')), options.Split(','))
                 {
                     Device = Unescape(source),
+                    Number = number,
                 };
     }
 

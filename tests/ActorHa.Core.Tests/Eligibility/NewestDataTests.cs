@@ -11,6 +11,7 @@ public sealed class NewestDataTests
     private static readonly ReplicaCopy OneOfTwoPrimaries = InSync with { IsPrimary = true, IsPeerPrimary = true };
     private static readonly DiskDoubt NoIdentity = new("/dev/md0", "is a device without an identity", Remedy: null);
     private static readonly DiskIdentity Image = new("/a.img", "inode 1", IsExact: true);
+    private static readonly DiskIdentity OnNas = new("/a.img", "192.0.2.9:/a.img", IsExact: false) { NfsId = "nas:/a.img 1" };
 
     [Fact]
     public void A_device_without_an_identity_is_known_only_on_the_host_that_wrote_last()
@@ -65,6 +66,41 @@ public sealed class NewestDataTests
         Looks(c.As(A), facts).Settle();
         Assert.Equal(counts, NewestData.Of(c.State, Mail, A).IsYes);
         Assert.Equal(counts ? id : was, Assert.Single(c.State.Vm(Mail).Storage!.Identities).Id);
+    }
+
+    [Theory]
+    [InlineData("nas:/a.img 1", "192.0.2.7", "nas:/a.img 1", true)]
+    [InlineData("nas:/a.img 1", "192.0.2.7", "nas:/a.img 2", false)]
+    [InlineData("nas:/a.img 1", "192.0.2.7", null, false)]
+    [InlineData("nas:/a.img 1", "192.0.2.9", "nas:/a.img 2", true)]
+    [InlineData(null, "192.0.2.9", "nas:/a.img 1", true)]
+    [InlineData(null, "192.0.2.7", "nas:/a.img 1", false)]
+    [InlineData(null, "192.0.2.7", null, false)]
+    public void A_file_at_another_address_is_the_same_only_by_its_NFS_ID(string? recorded, string address, string? found, bool isSame)
+    {
+        var s = With(new(A, [OnNas with { NfsId = recorded }], DiskSet.Empty)).State;
+        var facts = new DiskFacts { Identities = [OnNas with { Id = $"{address}:/a.img", NfsId = found }] };
+        Assert.Equal(isSame, NewestData.OfDevices(s, Mail, A, facts).IsYes);
+        Assert.Equal(isSame, NewestData.OfDevices(s, Mail, B, facts).IsYes);
+    }
+
+    [Fact]
+    public void A_record_of_0_6_0_gets_its_NFS_ID_from_the_next_look()
+    {
+        var c = With(new(A, [OnNas with { NfsId = null }], DiskSet.Empty));
+        Looks(c.As(A), new() { Identities = [OnNas] }).Settle();
+        Assert.Equal(OnNas, Assert.Single(c.State.Vm(Mail).Storage!.Identities));
+    }
+
+    [Fact]
+    public void Beside_a_member_of_0_6_0_a_start_records_its_disks_without_their_NFS_IDs()
+    {
+        var c = OnRainbowdash(Case.TheSite());
+        var older = AgentRun.Of(new Version(0, 6, 0), "older");
+        var s = c.State with { Needs = older.Version, Agents = c.State.Agents.SetItem(W, older) };
+        var claim = CommandDecider.Decide(s, c.View, Claim(c, new() { Identities = [OnNas] }));
+        var recorded = Assert.IsType<VmStorageRecorded>(Assert.Single(claim.Events));
+        Assert.Null(Assert.Single(recorded.Storage!.Identities).NfsId);
     }
 
     [Fact]

@@ -29,6 +29,16 @@ public sealed class StorageFactTests
         Assert.Contains("mail may write to it", decision.Because);
     }
 
+    [Fact]
+    public void A_file_that_runs_under_another_name_and_address_is_waited_for()
+    {
+        var file = new DiskIdentity("/a.img", "192.0.2.9:/a.img", IsExact: false) { NfsId = "nas:/a.img 1" };
+        var c = SiteOf("qemu", (Mail, "@/a.img"), (Lists, "@/link.img")).And(
+            new VmStorageRecorded(Mail, new(A, [file], DiskSet.Empty)),
+            new VmStorageRecorded(Lists, new(B, [file with { Name = "/link.img", Id = "192.0.2.7:/a.img" }], DiskSet.Empty)));
+        Assert.Contains("mail may write to it", c.State.Derived.Disks(c.View).WhyWait(Lists));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -15,6 +15,7 @@ public sealed class OrdinarySitesTests : IDisposable
     private const string Store = "/var/lib/libvirt/qemu/nvram/mail_VARS.fd", InPool = "mail.img in the pool default";
     private const string Nas = "nfs4 nas:/vms rw,addr=192.0.2.9", NewNas = "nfs4 new-nas:/tank/guests rw,addr=192.0.2.77";
     private const string FileDisk = $"<disk type='file'><source file='{Image}'/></disk>", Root = "1 0 8:1 / / rw - ext4 /dev/sda1 rw";
+    private const string Fsid = "7:0";
     private const string Group = "3kTmWc-0aZq-Hn1d-Xy7e-Pb2s-Lr9u-Qf4VgA", OtherGroup = "9dRsLe-4bYp-Gm2c-Wx8f-Oa3t-Kq0v-Pe5UhB";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("ah-sites-").FullName;
@@ -144,6 +145,58 @@ public sealed class OrdinarySitesTests : IDisposable
         await DoesNotFailOverAsync();
     }
 
+    [NeedsTheory("sh")]
+    [InlineData("nfs4 nas:/vms rw,addr=fd00::9")]
+    [InlineData("nfs4 nas:/vms rw,addr=198.51.100.9")]
+    [InlineData("nfs NAS:/vms/ rw,addr=198.51.100.9")]
+    public async Task A_guest_starts_on_the_same_file_when_the_NAS_answers_at_its_other_address(string mount)
+    {
+        await RunsOnNasAsync();
+        Mounts(_site.Survivor, mount, "vms");
+        await FailsOverAsync();
+        _site.Stop();
+        Mounts(_site.Owner, mount, "vms");
+        Assert.Null(await _site.RefusalAsync(_site.Owner));
+    }
+
+    /// <summary>Each row differs from the recorded file in one thing besides the address.</summary>
+    [NeedsTheory("sh")]
+    [InlineData("nas:/vms", "copy", Fsid)]
+    [InlineData("nas:/vms", "vms", "8:0")]
+    [InlineData("nas:/vms", "vms", null)]
+    [InlineData("nas:/backup", "vms", Fsid)]
+    [InlineData("nas2:/vms", "vms", Fsid)]
+    public async Task A_file_on_a_second_server_is_another_disk(string export, string folder, string? fsid)
+    {
+        await RunsOnNasAsync();
+        Mounts(_site.Survivor, $"nfs4 {export} rw,addr=192.0.2.77", folder, fsid);
+        await DoesNotFailOverAsync();
+        _site.Stop();
+        Mounts(_site.Owner, $"nfs4 {export} rw,addr=192.0.2.77", folder, fsid);
+        Assert.Contains("no longer the disk that it was", await _site.RefusalAsync(_site.Owner));
+    }
+
+    [NeedsFact("sh")]
+    public async Task A_local_file_is_not_the_shared_one_even_with_the_same_inode()
+    {
+        await RunsOnNasAsync();
+        _site.Stop();
+        _site.Owner.Files["/proc/self/mountinfo"] = Root;
+        Assert.Contains("no longer the disk that it was", await _site.RefusalAsync(_site.Owner));
+    }
+
+    [NeedsFact("sh")]
+    public async Task An_image_that_is_restored_on_the_NAS_starts_on_either_host()
+    {
+        await RunsOnNasAsync();
+        _site.Stop();
+        foreach (var host in new[] { _site.Survivor, _site.Owner })
+        {
+            Mounts(host, Nas, "restored");
+            Assert.Null(await _site.RefusalAsync(host));
+        }
+    }
+
     [NeedsFact("sh")]
     public async Task A_server_with_an_address_for_each_host_can_be_declared()
     {
@@ -200,6 +253,28 @@ public sealed class OrdinarySitesTests : IDisposable
         Arrange(_site.Owner, first);
         Arrange(_site.Survivor, second);
         await _site.WarningAsync();
+    }
+
+    private async Task RunsOnNasAsync()
+    {
+        _site.IsDomain(FileDisk);
+        Mounts(_site.Owner, Nas, "vms");
+        Mounts(_site.Survivor, Nas, "vms");
+        await FailsOverAsync();
+    }
+
+    /// <summary>Mounts a real folder, so that its image keeps its inode. The host also has another NFS mount.</summary>
+    private void Mounts(ScriptedHost host, string mount, string folder, string? fsid = Fsid)
+    {
+        var place = Directory.CreateDirectory(Path.Combine(_folder, folder)).FullName;
+        host.Paths[Image] = Path.Combine(place, "mail.img");
+        File.AppendAllText(host.Paths[Image], "");
+        host.Files["/proc/self/mountinfo"] = $"{Root}\n2 1 0:9 / {place} rw - {mount}";
+        host.Files["/proc/fs/nfsfs/volumes"] = $"""
+            NV SERVER   PORT DEV          FSID                              FSC
+            v4 c0000209  801 0:91         {Fsid}                               no
+            {(fsid is null ? "" : $"v4 c0000209  801 0:9          {fsid}                               no")}
+            """;
     }
 
     private async Task FailsOverAsync()

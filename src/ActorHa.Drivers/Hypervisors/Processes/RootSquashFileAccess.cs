@@ -13,7 +13,7 @@ internal static class RootSquashFileAccess
     internal const int NotPermitted = 1, NoEntry = 2, NoAccess = 13, NoDirectory = 20;
 
     private const int CurrentDirectory = -100;
-    private const uint BasicFields = 0x7ff, BirthField = 0x800;
+    private const uint BasicFields = 0x7ff, InodeField = 0x100, BirthField = 0x800;
     private const int TypeBits = 0xf000, RegularFile = 0x8000;
     private const int Invalid = 22, SetFlags = 4, MaxPath = 4096;
 
@@ -51,6 +51,13 @@ internal static class RootSquashFileAccess
         if (Statx(CurrentDirectory, path, 0, BasicFields | BirthField, out var status) != 0 || (status.Fields & BirthField) == 0)
             return null;
         return $"{DiskIds.LocalFile}{status.Inode} of {status.BirthSeconds}.{status.BirthNanoseconds:000000000}";
+    }
+
+    /// <summary>A file's inode number; null if it cannot be seen.</summary>
+    internal static ulong? InodeOf(string path)
+    {
+        var status = default(Status);
+        return Call(path, () => Statx(CurrentDirectory, path, 0, InodeField, out status), out _) == 0 ? status.Inode : null;
     }
 
     /// <summary>Looks at a file without opening it; 0, or why it cannot be seen.</summary>
