@@ -3,7 +3,7 @@
 # shellcheck disable=SC2154 # hosts is set in machines.sh
 serve_nfs() {
   on storage 'install -d -m 777 /srv/vms; truncate -s 4M /srv/vms/nfs.img; chmod 666 /srv/vms/nfs.img
-    echo "/srv/vms 192.0.2.0/24(rw,sync,no_subtree_check)" >/etc/exports
+    echo "/srv/vms 192.0.2.0/24(rw,sync,no_subtree_check,fsid=7)" >/etc/exports
     systemctl enable -q --now nfs-server'
   on "${hosts[*]}" 'mkdir -p /srv/vms; echo "storage:/srv/vms /srv/vms nfs hard,nofail,vers=4.2" >/etc/fstab
     systemctl daemon-reload; mount -a'

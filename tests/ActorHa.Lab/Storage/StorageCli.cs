@@ -21,6 +21,7 @@ internal static class StorageCli
                 "two-primaries" => new DrbdTrials(lab).TwoPrimariesAsync(),
                 "by-hand" => new DrbdTrials(lab).FailoverByHandAsync(),
                 "moved-volume" => new DiskTrials(lab).MovedVolumeAsync(),
+                "second-address" => new NfsTrials(lab).SecondAddressAsync(),
                 "upgrade" => new DiskTrials(lab).UpgradeAsync(),
                 _ => new StorageTrials(lab).RunAsync(),
             });
