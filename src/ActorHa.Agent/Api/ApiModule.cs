@@ -22,7 +22,7 @@ public sealed class ApiModule : IAsyncDisposable
     /// <summary>Registers the routes. Nothing listens before <see cref="StartAsync"/>.</summary>
     public ApiModule(
         AgentContext agent, HeartbeatModule heartbeats, MonitorModule monitors, HistoryModule history, ClusterModule cluster,
-        NotificationModule notifications, ForecastModule forecasts, Guests.GuestModule guests, Vms.VmModule vms)
+        NotificationModule notifications, ForecastModule forecasts, Guests.GuestModule guests)
     {
         _agent = agent;
         var (who, model) = (agent.Who, agent.ReadModel);
@@ -58,7 +58,7 @@ public sealed class ApiModule : IAsyncDisposable
             IsQuorate = () => model.Now?.View.Quorate == true,
         };
         _server.MapPost<HookRequestCommand>(ApiContract.HookRequest, requests.AnswerAsync);
-        _server.MapPost<FencePeerCommand>(ApiContract.FencePeer, c => vms.Storage.AnswerAsync(agent.Hypervisor, c));
+        _server.MapPost<FencePeerCommand>(ApiContract.FencePeer, c => agent.Storage.AnswerAsync(agent.Hypervisor, c));
         _server.MapPost<EvacuateCommand>(ApiContract.HostEvacuate, command => GracefulStop.EvacuateAsync(agent, command.Operator));
     }
 

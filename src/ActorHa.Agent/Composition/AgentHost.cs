@@ -73,7 +73,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         DecisionModule.Start(_agent, _heartbeats, _fencing, vms, monitors, watchdog);
         var forecasts = new ForecastModule(_agent, vms, monitors, _history, _cluster);
         var guests = new Guests.GuestModule(_agent, forecasts);
-        _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications, forecasts, guests, vms);
+        _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications, forecasts, guests);
         DashboardModule.Register(_agent, _api, forecasts, _history, _cluster, guests);
     }
 

@@ -2,7 +2,9 @@ using ActorHa.Agent.Actors;
 using ActorHa.Agent.Clustering;
 using ActorHa.Agent.Composition;
 using ActorHa.Agent.Observing;
+using ActorHa.Agent.Os;
 using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Storage;
 using ActorHa.Agent.Watching;
 using ActorHa.Configuration;
 using ActorHa.Core;
@@ -27,7 +29,10 @@ public sealed class AgentContext(MemberSettings settings, MemberIdentity who, Ag
     public ActionGate Gate => gate;
 
     /// <summary>The drivers, behind <see cref="Gate"/>.</summary>
-    public AgentDrivers Parts => field ??= Gate.Guard(parts);
+    public AgentDrivers Parts => field ??= Gate.Guard(parts, Storage);
+
+    /// <summary>Says what may be done to the VMs' storage.</summary>
+    public StorageAuthority Storage => field ??= new(ReadModel, Commands.DecideAsync, () => MonotonicClock.System.Now);
 
     /// <summary>The hypervisor of <see cref="Parts"/>, with all its capabilities; null on a witness.</summary>
     public GatedHypervisor? Hypervisor => (GatedHypervisor?)Parts.Hypervisor;

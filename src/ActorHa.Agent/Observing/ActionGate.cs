@@ -57,9 +57,11 @@ public sealed class ActionGate
     internal IReadOnlyDictionary<VmName, GivenBackVm> GivenBack { get; private set; } = ClusterState.Empty.GivenBack;
 
     /// <summary>The same drivers behind this gate.</summary>
-    public AgentDrivers Guard(AgentDrivers parts) => parts with
+    /// <param name="parts">The drivers.</param>
+    /// <param name="storage">Decides what the hypervisor may do to the VMs' storage.</param>
+    public AgentDrivers Guard(AgentDrivers parts, IStorageAuthority storage) => parts with
     {
-        Hypervisor = parts.Hypervisor is { } hypervisor ? new GatedHypervisor(hypervisor, this) : null,
+        Hypervisor = parts.Hypervisor is { } hypervisor ? new GatedHypervisor(hypervisor, this, storage) : null,
         MakeDevice = (name, device, plug) => new GatedDevice(parts.MakeDevice(name, device, plug), this),
     };
 

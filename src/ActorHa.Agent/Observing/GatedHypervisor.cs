@@ -38,8 +38,8 @@ public sealed class GatedHypervisor
     private IReadOnlyDictionary<VmName, VmDefinition>? _configured;
     private bool _isCurrent;
 
-    /// <summary>Puts a driver behind a gate.</summary>
-    public GatedHypervisor(IHypervisor inner, ActionGate gate)
+    /// <summary>Puts a driver behind a gate, and connects its storage to the cluster. Without that, no start would compare disks.</summary>
+    public GatedHypervisor(IHypervisor inner, ActionGate gate, IStorageAuthority authority)
     {
         (_inner, _gate) = (inner, gate);
         _vms = inner as IKnowsVms;
@@ -54,6 +54,7 @@ public sealed class GatedHypervisor
         _replication = inner as IReplicatesDisks;
         _quorumDevice = inner as IHasQuorumDevice;
         _work = inner as IKnowsHostWork;
+        Use(authority);
         gate.Changed += Tell;
     }
 

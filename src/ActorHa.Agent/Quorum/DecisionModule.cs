@@ -44,9 +44,8 @@ public static class DecisionModule
             CanMigrate = agent.Hypervisor is not null,
             Keys = agent.Keys,
             InheritedFeedUntil = watchdog?.InheritedFeedUntil,
-            OtherAuthority = new MemberRecords(agent.Settings.StateDir).OtherAuthority,
         };
-        var engine = new DecisionEngine(view, seen.Read());
+        var engine = new DecisionEngine(view, seen.Read(), new MemberRecords(agent.Settings.StateDir).OtherAuthority);
         agent.OnNewHead += head => _ = seen.Keep(head);
         agent.Alarms.AddFirst(() => agent.ReadModel.Now is { } now ? RefusalAlarms.Of(now, agent.ReadModel) : []);
         agent.Alarms.Add(() => agent.Actors.Alarms.Concat(seen.Alarms));

@@ -10,11 +10,17 @@ namespace ActorHa.Agent.Storage;
 /// <summary>Looks at the disks of all VMs that may run on this host, and tells the decision loop what it finds.</summary>
 /// <param name="self">This host.</param>
 /// <param name="storage">The host's driver.</param>
+/// <param name="replication">Looks at the replicas of local disks.</param>
 /// <param name="readModel">The cluster's state.</param>
 /// <param name="tell">Sends the findings to the decision loop.</param>
 /// <param name="time">The clock.</param>
 public sealed class StorageMonitor(
-    MemberName self, IUsesStorage storage, ClusterReadModel readModel, Action<StorageReported> tell, TimeProvider time)
+    MemberName self,
+    IUsesStorage storage,
+    IReplicatesDisks replication,
+    ClusterReadModel readModel,
+    Action<StorageReported> tell,
+    TimeProvider time)
 {
     private const int MaxAtOnce = 4;
 
@@ -30,9 +36,6 @@ public sealed class StorageMonitor(
     private ImmutableSortedDictionary<VmName, DiskFacts> _facts = ImmutableSortedDictionary<VmName, DiskFacts>.Empty;
     private (ClusterState? State, (VmName, Subject)[] Vms) _subjects = (null, []);
     private long _rounds;
-
-    /// <summary>Looks at the replicas of local disks; null = there are none.</summary>
-    public IReplicatesDisks? Replication { get; init; }
 
     /// <summary>Why the last look at a VM's disks has failed, as the end of "… which lacks"; null = it has not.</summary>
     public string? FailureOf(VmName vm) => _failures.TryGetValue(vm, out var why) ? $"storage that answers ({why})" : null;
@@ -78,8 +81,8 @@ public sealed class StorageMonitor(
         var facts = await LookAtDisksAsync(vm, definition, cancel);
         if (readModel.Now is { State: var s } && DrbdCopies.IsLeftPrimary(s, self, vm, facts))
             await storage.ReleaseDisksAsync(vm, definition, cancel);
-        if (subject.Replication is null || Replication is not { } replicates) return facts;
-        return facts with { Replication = await replicates.LookAtReplicationAsync(vm, definition, cancel) };
+        if (subject.Replication is null) return facts;
+        return facts with { Replication = await replication.LookAtReplicationAsync(vm, definition, cancel) };
     }
 
     private async Task<DiskFacts> LookAtDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel)
@@ -99,9 +102,9 @@ public sealed class StorageMonitor(
 
     private Subject SubjectOf(ClusterState s, VmName vm, VmConfig config)
     {
-        long? replication = ZfsReplicaHosts.AreFollowed(s, vm) ? s.Vm(vm).Replication?.Changed ?? 0 : null;
+        long? changed = ZfsReplicaHosts.AreFollowed(s, vm) ? s.Vm(vm).Replication?.Changed ?? 0 : null;
         var hasReported = s.Vm(vm).Copies.ContainsKey(self);
-        return new(new(config.Driver, config.Definition), s.Vm(vm).Since, s.Config.Policies, replication, hasReported);
+        return new(new(config.Driver, config.Definition), s.Vm(vm).Since, s.Config.Policies, changed, hasReported);
     }
 
     /// <summary>Of the VMs without replicas or errors, every third round repeats one look, which limits the cost of many.</summary>

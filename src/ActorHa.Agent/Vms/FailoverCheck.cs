@@ -43,7 +43,7 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
     public Action<FailoverLacksReported> Tell { get; init; } = _ => { };
 
     /// <summary>Knows whose disks cannot be looked at. A start makes the same look, and would fail too.</summary>
-    public StorageMonitor? Storage { get; init; }
+    public required StorageMonitor? Storage { get; init; }
 
     /// <summary>Checks again and again, until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(Round, time, () => CheckAsync(cancel), cancel, atOnce: false);

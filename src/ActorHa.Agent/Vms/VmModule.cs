@@ -1,5 +1,4 @@
 using ActorHa.Agent.Modules;
-using ActorHa.Agent.Os;
 using ActorHa.Agent.Storage;
 
 namespace ActorHa.Agent.Vms;
@@ -13,14 +12,9 @@ public sealed class VmModule
         var self = agent.Who.Name;
         Guests = new GuestStateMonitor(self) { HasFailed = vm => agent.ReadModel.Now?.State.Vm(vm).Health?.Failure is not null };
         agent.Alarms.Add(() => Guests.Alarms, AlarmTargets.People | AlarmTargets.Peers);
-        Storage = new StorageAuthority(agent.ReadModel, agent.Commands.DecideAsync, () => MonotonicClock.System.Now);
         if (agent.Hypervisor is not { } hypervisor) return;
 
-        hypervisor.Use(Storage);
-        var disks = new StorageMonitor(self, hypervisor, agent.ReadModel, agent.Commands.Tell, TimeProvider.System)
-        {
-            Replication = hypervisor,
-        };
+        var disks = new StorageMonitor(self, hypervisor, hypervisor, agent.ReadModel, agent.Commands.Tell, TimeProvider.System);
         agent.Jobs.Add("storage", disks.RunAsync);
 
         QuorumDevice = new(hypervisor, () => agent.ReadModel.Now is { } now ? (now.State, now.View) : null, agent.Commands.Tell);
@@ -46,9 +40,6 @@ public sealed class VmModule
 
     /// <summary>Knows whether Proxmox VE's QDevice votes here; null on a witness.</summary>
     public QuorumDeviceMonitor? QuorumDevice { get; }
-
-    /// <summary>Says what may be done to the VMs' storage.</summary>
-    public StorageAuthority Storage { get; }
 
     /// <summary>Knows which guests are paused or hung.</summary>
     public GuestStateMonitor Guests { get; }

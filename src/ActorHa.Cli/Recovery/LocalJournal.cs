@@ -127,7 +127,7 @@ internal sealed class LocalJournal(CommandContext call, SetupMachine machine, Me
         var keys = new JournalKeys();
         if (machine.Files.AreUsedBy(settings)) keys.Load(machine.Files, settings);
         var view = new View { Self = settings.Name, Run = AgentRun.Of(Readers.Today, "offline"), Keys = keys };
-        var engine = new DecisionEngine(view with { Wall = call.Terminal.Clock.GetUtcNow() }, seen: null);
+        var engine = new DecisionEngine(view with { Wall = call.Terminal.Clock.GetUtcNow() }, seen: null, otherAuthority: []);
         await JournalReplay.CatchUpAsync(engine, etcd.Journal, etcd.Checkpoints, call.Cancel);
         return engine;
     }

@@ -33,9 +33,10 @@ public sealed class DecisionEngine
     /// <summary>An engine that has read nothing yet.</summary>
     /// <param name="view">This member's identity. Messages fill in the rest of the view.</param>
     /// <param name="seen">The highest head that this member ever saw (kept on its disk); null when it never saw one.</param>
-    public DecisionEngine(View view, JournalHead? seen)
+    /// <param name="otherAuthority">The <see cref="View.OtherAuthority"/> that earlier agents have kept on this member's disk.</param>
+    public DecisionEngine(View view, JournalHead? seen, ImmutableArray<MemberName> otherAuthority)
     {
-        _context = new(view);
+        _context = new(view with { OtherAuthority = otherAuthority });
         _peers = new(_context);
         _watchdog = new(_context);
         _journal = new(_context, seen, _majority, _peers, _watchdog);

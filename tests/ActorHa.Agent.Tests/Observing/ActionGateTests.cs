@@ -22,8 +22,8 @@ public sealed class ActionGateTests : IDisposable
     private readonly Drivers _drivers = new();
     private readonly AgentDrivers _parts;
 
-    public ActionGateTests() =>
-        _parts = _gate.Guard(new AgentDrivers(null!, null!, null!, null!, _drivers, (_, _, _) => _drivers, [], () => default));
+    public ActionGateTests() => _parts = _gate.Guard(
+        new AgentDrivers(null!, null!, null!, null!, _drivers, (_, _, _) => _drivers, [], () => default), UnusedStorage.Authority);
 
     [Fact]
     public async Task Nothing_acts_before_the_journal_is_read_or_in_observe_mode()

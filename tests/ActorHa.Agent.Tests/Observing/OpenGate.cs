@@ -11,6 +11,6 @@ internal static class OpenGate
     {
         var gate = new ActionGate();
         gate.Follow(new MemberName("host"), ClusterState.Empty with { ConfigNumber = 1 });
-        return new(driver, gate);
+        return new(driver, gate, UnusedStorage.Authority);
     }
 }

@@ -36,7 +36,7 @@ public sealed class QuorumActorTests
         var (workers, readModel, clock, log) = (new Told(), new ClusterReadModel(), Agent.Os.MonotonicClock.System, new ListLogger());
         using var stage = new ActorTestBed(TimeProvider.System);
         var engine =
-            new DecisionEngine(new View { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null);
+            new DecisionEngine(new() { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null, []);
         var parts = new QuorumActorDependencies(journal, workers, new CommandGateway(), readModel, _ => { }, _ => { }, () => DateTimeOffset.UnixEpoch);
         stage.Start(Props.Create(() => new QuorumActor(engine, parts, log)), "quorum");
         await Eventually.True(() => readModel.Now?.Head.Index >= 50, "all is read");
@@ -60,7 +60,7 @@ public sealed class QuorumActorTests
         using var stage = new ActorTestBed(time);
         var clock = new Agent.Os.MonotonicClock(time);
         var engine =
-            new DecisionEngine(new View { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null);
+            new DecisionEngine(new() { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null, []);
         var store = new MemoryJournalStore(new MemoryJournal());
         var parts = new QuorumActorDependencies(store, new Told(), new CommandGateway(), new ClusterReadModel(), _ => { }, _ => { }, time.GetUtcNow);
         var quorum = stage.Start(Props.Create(() => new QuorumActor(engine, parts, NullLogger.Instance)), "quorum");
@@ -98,7 +98,7 @@ public sealed class QuorumActorTests
         {
             var readModel = new ClusterReadModel();
             var view = new View { Self = Witness, Run = new(run), IsHost = false, Started = clock.Now, Now = clock.Now };
-            var engine = new DecisionEngine(view, null);
+            var engine = new DecisionEngine(view, null, []);
             var store = new MemoryJournalStore(journal);
             var parts = new QuorumActorDependencies(store, new Told(), new CommandGateway(), readModel, _ => { }, _ => { }, time.GetUtcNow);
             var quorum = stage.Start(Props.Create(() => new QuorumActor(engine, parts, NullLogger.Instance)), run);

@@ -19,7 +19,8 @@ public sealed class StorageMonitorTests
     private ClusterState _state = PowerOnly.Site(Self, "192.0.2.7");
     private StorageReported? _told;
 
-    public StorageMonitorTests() => _monitor = new(Self, new Disks(_asked), _readModel, said => _told = said, _time);
+    public StorageMonitorTests() => _monitor =
+        new(Self, new Disks(_asked), UnusedStorage.Replication, _readModel, said => _told = said, _time);
 
     [Fact]
     public async Task Plain_disks_take_turns_and_hold_up_neither_replicas_nor_a_changed_vm()

@@ -21,7 +21,7 @@ public sealed class FailoverCheckTests
     private readonly FailoverCheck _check;
     private ClusterState _state = PowerOnly.Site(Owner, "192.0.2.7");
 
-    public FailoverCheckTests() => _check = new FailoverCheck(Self, new Looking(_lacks, _asked), _readModel, _time);
+    public FailoverCheckTests() => _check = new FailoverCheck(Self, new Looking(_lacks, _asked), _readModel, _time) { Storage = null };
 
     [Fact]
     public async Task Only_vms_that_could_fail_over_here_are_checked_and_seldom_while_nothing_is_missing()
@@ -91,7 +91,11 @@ public sealed class FailoverCheckTests
     public async Task The_decision_loop_is_told_which_vms_were_checked_and_what_each_lacks()
     {
         FailoverLacksReported? told = null;
-        var check = new FailoverCheck(Self, new Looking(_lacks, _asked), _readModel, _time) { Tell = report => told = report };
+        var check = new FailoverCheck(Self, new Looking(_lacks, _asked), _readModel, _time)
+        {
+            Tell = report => told = report,
+            Storage = null,
+        };
         Runs("mail", Movable);
         Runs("lists", Movable);
         _lacks["mail"] = "the bridge br7";
@@ -108,7 +112,7 @@ public sealed class FailoverCheckTests
     public async Task A_look_at_the_disks_that_fails_is_an_alarm_until_one_succeeds()
     {
         var disks = new FailingStorage { Error = "lvs exited with code 5" };
-        var monitor = new StorageMonitor(Self, disks, _readModel, _ => { }, _time);
+        var monitor = new StorageMonitor(Self, disks, UnusedStorage.Replication, _readModel, _ => { }, _time);
         var check = new FailoverCheck(Self, new Looking(_lacks, _asked), _readModel, _time) { Storage = monitor };
         Runs("mail", Movable);
         await RoundAsync();

@@ -27,7 +27,7 @@ public sealed class GuestListTests : IAsyncLifetime
     public GuestListTests()
     {
         var drivers = new AgentDrivers(null!, null!, null!, null!, new Driver(), null!, [], () => default);
-        _gated = (GatedHypervisor)_gate.Guard(drivers).Hypervisor!;
+        _gated = (GatedHypervisor)_gate.Guard(drivers, UnusedStorage.Authority).Hypervisor!;
     }
 
     public Task InitializeAsync() => Task.CompletedTask;

@@ -37,6 +37,13 @@ public sealed partial class KernelRules
         Assert.Null(Admission(Booted(TheSite()).Later(600).Sees(W, Verdict.Alive).Sees(v => v with { OtherAuthority = [B] })));
 
     [Fact]
+    public void Rule_27_a_new_agent_knows_of_the_other_CA_that_an_earlier_one_has_seen()
+    {
+        var engine = new DecisionEngine(new View { Self = A, Run = RunOf(A) }, seen: null, otherAuthority: [B]);
+        Assert.Equal(B, Assert.Single(engine.View.OtherAuthority));
+    }
+
+    [Fact]
     public void Rule_27_a_witness_that_has_just_started_does_not_finish_an_old_fence()
     {
         var c = TheSite().And(Asks(B, A, person: "ann")).As(W).Sees(v => v with { Started = v.Now }).Later(30);

@@ -40,7 +40,7 @@ internal sealed class EngineBench
     {
         Journal = journal;
         var me = self ?? Cast.W;
-        Mind = new DecisionEngine(new View { Self = me, Run = Cast.RunOf(me), IsHost = me != Cast.W, Boot = Cast.BootOf(me), Started = listens ? Now - Cast.Sec(10) : Now, Now = Now, OwnEntries = [.. own ?? []] }, seen);
+        Mind = new DecisionEngine(new View { Self = me, Run = Cast.RunOf(me), IsHost = me != Cast.W, Boot = Cast.BootOf(me), Started = listens ? Now - Cast.Sec(10) : Now, Now = Now, OwnEntries = [.. own ?? []] }, seen, []);
         // It listens since it has read the configuration; what stands first in a journal is known before the rest.
         if (listens && journal.Raws.Count > 0)
         {

@@ -17,7 +17,7 @@ internal sealed class TrimmedJournal(JournalLine line)
     public void Store(ClusterState? state = null) => Checkpoints.Add(new(line.Head, JournalCodec.Encode(state ?? line.State)));
 
     public DecisionEngine Start(IJournalKeys? keys = null, JournalHead? seen = null) =>
-        Tell(new DecisionEngine(new View { Self = Cast.B, Run = Cast.RunOf(Cast.B), Keys = keys }, seen), new JournalWoken());
+        Tell(new DecisionEngine(new View { Self = Cast.B, Run = Cast.RunOf(Cast.B), Keys = keys }, seen, []), new JournalWoken());
 
     public DecisionEngine Tell(DecisionEngine engine, QuorumMessage message)
     {

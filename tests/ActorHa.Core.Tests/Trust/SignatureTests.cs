@@ -116,7 +116,7 @@ public sealed class SignatureTests
 
     private (DecisionEngine Engine, List<QuorumEffect> Effects) Read(SnapshotOffered? snapshot = null)
     {
-        var engine = new DecisionEngine(new View { Self = B, Run = RunOf(B), Keys = Hosts }, null);
+        var engine = new DecisionEngine(new View { Self = B, Run = RunOf(B), Keys = Hosts }, null, []);
         List<QuorumEffect> all = [];
         for (QuorumMessage? next = snapshot is null ? new DecisionTick() : snapshot; next is not null;)
         {

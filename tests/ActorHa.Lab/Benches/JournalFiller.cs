@@ -20,7 +20,8 @@ internal sealed class JournalFiller(EtcdConnections etcd, MemberSettings setting
     private static readonly string Padding = new('.', 450);
 
     private readonly EtcdCheckpointStore _checkpoints = new(etcd, settings.Cluster);
-    private readonly DecisionEngine _reader = new(new View { Self = new("filler"), Run = new("filler"), Keys = KeysOf(settings) }, null);
+    private readonly DecisionEngine _reader =
+        new(new View { Self = new("filler"), Run = new("filler"), Keys = KeysOf(settings) }, null, []);
 
     private long NextCheckpoint => (_reader.State.Checkpoint?.Index ?? 0) + Interval;
 

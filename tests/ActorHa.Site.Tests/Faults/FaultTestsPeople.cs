@@ -27,6 +27,48 @@ public sealed partial class FaultTests
         await EndAsync();
     }
 
+    [SiteFact]
+    public async Task A_start_on_another_disk_of_the_same_name_is_refused_until_an_operator_accepts_it()
+    {
+        // Each host has its own /run.
+        const string Disk = "/run/local.img";
+        foreach (var host in new[] { "applejack", "rainbowdash" })
+        {
+            var file = Path.Combine(Site.Paths.Shared, $"local-{host}.img");
+            await File.WriteAllBytesAsync(file, new byte[1 << 20]);
+            await Lab.AskAsync("inside", host, "ln", "-sf", file, Disk);
+        }
+        var own = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
+        await AllowOnlyAsync("applejack");
+        await UntilAsync("it to run", async () => await Site.VmAsync("local") is { State: VmState.Active });
+        await Site.CommandAsync(ApiContract.Vm, new VmCommand("local", VmAction.Stop, null, "test"));
+        await UntilAsync("it to stop", async () => await Site.VmAsync("local") is { State: VmState.Stopped });
+
+        // rainbowdash has had no reason to look at this disk, so it is usually the start that finds the difference.
+        await AllowOnlyAsync("rainbowdash");
+        await Site.CommandAsync(ApiContract.Vm, new VmCommand("local", VmAction.Start, null, "test"));
+        await UntilAsync("a start or its refusal", async () =>
+            await Site.VmAsync("local") is { } vm && (vm.State == VmState.Active || IsRefusal(vm.Reason)));
+        Assert.DoesNotContain("local", (await VmProcessesAsync("rainbowdash")).Keys);
+
+        await Site.CommandAsync(ApiContract.UseCopy, new UseCopyCommand("local", "rainbowdash", "test"));
+        await UntilAsync("it to run there", async () => await Site.VmAsync("local") is { State: VmState.Active, Host: "rainbowdash" });
+        await Site.ConfigureAsync(own);
+        await UntilAsync("it to be gone", async () => !(await VmProcessesAsync("rainbowdash")).ContainsKey("local"));
+        await EndAsync();
+
+        static bool IsRefusal(string reason) => reason.Contains("another disk of the same name", StringComparison.Ordinal);
+
+        Task AllowOnlyAsync(string host) => Site.ConfigureAsync($$"""
+            {{own}}
+            cluster.vms.local {
+              memory = 16M, stop-grace = 1s, hosts = [{{host}}]
+              definition = [ "-machine", "pc,accel=tcg", "-m", "16", "-nodefaults", "-display", "none"
+                "-drive", "file={{Disk}},format=raw" ]
+            }
+            """);
+    }
+
     /// <summary>The guest is firmware that ignores the power button, so each stop takes its whole grace period.</summary>
     [SiteFact]
     public async Task Case_66_a_rename_that_is_taken_back_never_gives_the_disk_two_writers()

@@ -214,11 +214,10 @@ public sealed partial class SimMember : ILetterBox
             CanMigrate = IsHost && _world.Operations,
             InheritedFeedUntil = inheritedFeedUntil,
             Keys = Secrets,
-            OtherAuthority = OtherAuthority,
             Growth = _world.CheckpointEvery is { } entries ? new() { MaxEntries = entries } : new(),
             Started = now,
             Now = now,
-        }, Seen);
+        }, Seen, OtherAuthority);
         var cadence = _world.Cadence;
         Heart.Begin();
         Links.Begin();
