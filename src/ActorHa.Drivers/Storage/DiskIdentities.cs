@@ -26,6 +26,7 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
             if (identity is not null) facts = facts with { Identities = facts.Identities.Add(identity) };
             facts = facts.With(DoubtByStack(path, real));
             if (identity is null && NeedsIdentity(real)) facts = facts.With(new(path, "has no ID that would tell it from a copy", null));
+            facts = facts.With(DoubtByFileSystem(path, real));
         }
         foreach (var (name, path) in vm.OfHypervisor)
         {
@@ -83,6 +84,12 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
             return BlockDeviceStack.IsDrbd(device) ? null : _stack.DoubtAbout(disk, _stack.PartsOf(device));
         return !IsDevice(real) && Mount.Of(system, real) is { } mount ? _stack.DoubtAbout(disk, mount) : null;
     }
+
+    /// <summary>Such a file keeps an identity, because the VM's last host would take a recorded disk without one for replaced.</summary>
+    private DiskDoubt? DoubtByFileSystem(string disk, string real) =>
+        !IsDevice(real) && Mount.Of(system, real) is { IsLocal: false, IsShared: false } mount
+            ? new(disk, $"is on a file system that is not known to be shared ({mount.Type})", Remedy: null)
+            : null;
 
     /// <summary>Null for a device that may be the same as one with another ID, such as DRBD's.</summary>
     private string? OfDevice(string name)

@@ -18,6 +18,11 @@ internal sealed partial record Mount(string Place, string Type, string Source, s
     /// <summary>Only one host can have it mounted.</summary>
     public bool IsLocal => Type is "ext2" or "ext3" or "ext4" or "xfs" or "btrfs" or "zfs" or "f2fs" or "tmpfs";
 
+    /// <summary>It is a network or cluster file system. One that is neither this nor <see cref="IsLocal"/> may be either.</summary>
+    public bool IsShared => Type
+        is "nfs" or "nfs4" or "cifs" or "smb3" or "ceph" or "fuse.ceph-fuse" or "fuse.glusterfs"
+        or "ocfs2" or "gfs2" or "lustre" or "gpfs" or "beegfs";
+
     /// <summary>Whether a path is a folder, or lies below it.</summary>
     public static bool Holds(string folder, string path) => folder == "/" || $"{path}/".StartsWith($"{folder}/", StringComparison.Ordinal);
 

@@ -80,6 +80,15 @@ public sealed class DiskIdentityTests
     }
 
     [Fact]
+    public async Task A_file_on_an_unlisted_file_system_keeps_the_ID_that_0_6_0_has_recorded()
+    {
+        _host.Files["/proc/self/mountinfo"] = "2 1 0:9 / /srv rw - bcachefs /dev/sdb1 rw";
+        _host.Paths["/srv/a.img"] = "/srv/a.img";
+        var identity = Assert.Single((await _host.LookAsync("/srv/a.img")).Identities);
+        Assert.Equal(("bcachefs:/dev/sdb1/a.img", false), (identity.Id, identity.IsExact));
+    }
+
+    [Fact]
     public async Task A_path_that_is_not_there_is_missing_and_in_no_doubt()
     {
         _host.Paths["/dev/null"] = "/dev/null";

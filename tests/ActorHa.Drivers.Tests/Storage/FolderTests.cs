@@ -43,6 +43,7 @@ public sealed class FolderTests
     [InlineData("", "", false, false)]
     [InlineData("/srv/in/invoice", "", true, false)]
     [InlineData("", "2 1 0:9 / /srv rw - nfs4 nas:/papers rw", true, false)]
+    [InlineData("", "2 1 0:9 / /srv rw - bcachefs /dev/sdb rw", true, true)]
     [InlineData("", "2 1 8:2 / /srv/in rw - ext4 /dev/sdb rw", true, false)]
     public async Task An_empty_local_folder_may_be_a_mount_point(string file, string mount, bool mayBeShared, bool isInDoubt)
     {

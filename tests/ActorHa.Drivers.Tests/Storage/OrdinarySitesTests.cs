@@ -197,6 +197,22 @@ public sealed class OrdinarySitesTests : IDisposable
         }
     }
 
+    [NeedsTheory("sh")]
+    [InlineData("bcachefs")]
+    [InlineData("ntfs3")]
+    [InlineData("fuseblk")]
+    public async Task Two_files_on_an_unlisted_file_system_are_one_disk_only_if_that_is_declared(string type)
+    {
+        await RunsAsync($"{type} /dev/sdb1 rw", $"{type} /dev/nvme0n1p3 rw");
+        await DoesNotFailOverAsync();
+        Assert.Contains($"shared-devices={Image}", await _site.WarningAsync());
+        Assert.Null(await _site.RefusalAsync(_site.Owner));
+
+        _site = new(Image);
+        await RunsAsync($"{type} /dev/sdb1 rw", $"{type} /dev/nvme0n1p3 rw");
+        await FailsOverAsync();
+    }
+
     [NeedsFact("sh")]
     public async Task A_server_with_an_address_for_each_host_can_be_declared()
     {

@@ -73,7 +73,7 @@ internal sealed class FolderStorage(StorageSystem system) : IStorageKind
 
     private bool IsEmptyAndLocal(string folder) =>
         system.Resolve(folder) is { } real
-        && Mount.Of(system, real) is { IsLocal: true } mount
+        && Mount.Of(system, real) is { IsShared: false } mount
         && mount.Place != real
         && system.IsEmptyFolder(real);
 }
