@@ -74,6 +74,9 @@ internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList
     /// <summary>Other files that its hypervisor opens, perhaps without a lock, and whether it uses the page cache for each.</summary>
     public IReadOnlyList<(string Path, bool IsCached)> UnlockedFiles { get; init; } = [];
 
+    /// <summary>Its files of UEFI variables. Each host may have its own, so they are not compared.</summary>
+    public IReadOnlyList<string> VariableStores { get; init; } = [];
+
     /// <summary>The folders that it gets from this host.</summary>
     public IReadOnlyList<HostFolder> Folders { get; init; } = [];
 
@@ -98,7 +101,7 @@ internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList
     {
         var stores = VmDisks.VariableStores(vm, driver, definition);
         var parts = Of(VmDisks.Of(vm, driver, definition).Except(stores), images);
-        return parts with { UnlockedFiles = [.. stores.Names.Select(store => (store, IsCached: true))] };
+        return parts with { VariableStores = stores.Names, UnlockedFiles = [.. stores.Names.Select(store => (store, IsCached: true))] };
     }
 
     public bool IsEmpty => Paths.Count + Images.Count + Volumes.Count == 0;

@@ -238,6 +238,20 @@ public sealed class OrdinarySitesTests : IDisposable
         }
     }
 
+    [NeedsFact("sh")]
+    public async Task A_survivor_without_the_share_of_the_variable_store_is_named_and_refused()
+    {
+        const string Folder = "/var/lib/libvirt/qemu/nvram";
+        const string Mounted = $"{Root}\n2 1 0:9 / {Folder} rw - nfs4 nas:/nvram rw,addr=192.0.2.9";
+        await RunsAsync("lun naa.6001", "lun naa.6001");
+        _site.IsDomain($"<disk type='block'><source dev='{Lun}'/></disk>", $"<nvram>{Store}</nvram>");
+        foreach (var host in new[] { _site.Owner, _site.Survivor }) host.Files["/etc/fstab"] = $"nas:/nvram {Folder} nfs hard,_netdev 0 0";
+        _site.Owner.Files["/proc/self/mountinfo"] = Mounted;
+        await DoesNotFailOverAsync();
+        _site.Survivor.Files["/proc/self/mountinfo"] = Mounted;
+        await FailsOverAsync();
+    }
+
     [NeedsTheory("sh")]
     [InlineData($"lvm {Group}", "lvm absent", Volume)]
     [InlineData($"lvm {Group}", "lvm failing", Volume)]

@@ -33,8 +33,10 @@ internal sealed class FolderStorage(StorageSystem system) : IStorageKind
     }
 
     /// <summary>The first share that should hold a disk or a folder and is not mounted, as the end of "… lacks"; null = none.</summary>
-    public string? Unmounted(VmStorageParts vm) =>
-        Unmounted(vm, [.. vm.Paths, .. vm.OfHypervisor.Select(disk => disk.Path), .. vm.Folders.Select(folder => folder.Path)]);
+    /// <remarks>The files on Proxmox VE's own NFS and SMB storages do not count, because it mounts those when it starts a guest.</remarks>
+    public string? Unmounted(VmStorageParts vm) => Unmounted(
+        vm,
+        [.. vm.Paths, .. vm.VariableStores, .. vm.OfHypervisor.Select(disk => disk.Path), .. vm.Folders.Select(folder => folder.Path)]);
 
     private string? Unmounted(VmStorageParts vm, List<string> paths)
     {
