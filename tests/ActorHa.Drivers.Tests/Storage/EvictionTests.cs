@@ -92,6 +92,19 @@ public sealed class EvictionTests
     }
 
     [Fact]
+    public void The_folder_of_a_monitor_counts_only_while_one_runs_and_is_then_named()
+    {
+        _host.Files["/var/lib/ceph/mon/ceph-pve1"] = "";
+        _host.Files["/proc/1/comm"] = "systemd";
+        _host.Outputs["ceph"] = null;
+        Assert.Null(_host.Storage.CephDaemons.WhyNeeded());
+
+        _host.Files["/proc/812/comm"] = "ceph-mon";
+        _host.Forget();
+        Assert.Contains("/var/lib/ceph/mon/ceph-pve1", _host.Storage.CephDaemons.WhyNeeded());
+    }
+
+    [Fact]
     public void A_random_NFS_reply_is_read_or_refused()
     {
         var (random, refused) = (new Random(1), 0);

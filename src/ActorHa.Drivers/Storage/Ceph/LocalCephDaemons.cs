@@ -11,17 +11,17 @@ internal sealed class LocalCephDaemons(StorageSystem system)
     private readonly ExpiringCache<string?> _answer = new(system.Time, TimeSpan.FromSeconds(5), TimeSpan.Zero);
 
     /// <summary>
-    /// The IDs of the daemons of a kind. Packages keep one in <c>KIND/CLUSTER-ID</c>, and cephadm in <c>FSID/KIND.ID</c>.
+    /// The daemons of a kind that have a folder here. Packages keep one in <c>KIND/CLUSTER-ID</c>, and cephadm in <c>FSID/KIND.ID</c>.
     /// </summary>
-    public static IEnumerable<string> IdsOf(StorageSystem system, string kind)
+    public static IEnumerable<(string Id, string Folder)> Of(StorageSystem system, string kind)
     {
-        var ofPackages = system.List($"{Folder}/{kind}").Select(name => name.Split('-', 2)[^1]);
+        var ofPackages = system.List($"{Folder}/{kind}").Select(name => (name.Split('-', 2)[^1], $"{Folder}/{kind}/{name}"));
         var ofCephadm =
             from cluster in system.List(Folder)
             where Guid.TryParse(cluster, out _)
             from daemon in system.List($"{Folder}/{cluster}")
             where daemon.StartsWith($"{kind}.", StringComparison.Ordinal)
-            select daemon[(kind.Length + 1)..];
+            select (daemon[(kind.Length + 1)..], $"{Folder}/{cluster}/{daemon}");
         return ofPackages.Union(ofCephadm);
     }
 
@@ -30,8 +30,9 @@ internal sealed class LocalCephDaemons(StorageSystem system)
 
     private string? WhyNeeded(string kind)
     {
-        if (IdsOf(system, kind).ToList() is not [_, ..] ids) return null;
-        string[] question = ["ceph", kind, "ok-to-stop", .. ids];
+        var daemons = Of(system, kind).ToList();
+        if (daemons.Count == 0 || !MayRun(kind)) return null;
+        string[] question = ["ceph", kind, "ok-to-stop", .. daemons.Select(daemon => daemon.Id).Distinct()];
         try
         {
             system.Ask(Timeout, question);
@@ -39,7 +40,21 @@ internal sealed class LocalCephDaemons(StorageSystem system)
         }
         catch (IOException e)
         {
-            return $"Ceph does not agree to its reboot ({string.Join(' ', question)}): {e.Message}";
+            var folders = string.Join(", ", daemons.Select(daemon => daemon.Folder));
+            return $"Ceph does not agree to its reboot ({string.Join(' ', question)}, for {folders}): {e.Message}";
         }
+    }
+
+    /// <summary>
+    /// False if the host's processes are known, and none is a daemon of this kind. A Ceph that was removed leaves its folders behind.
+    /// </summary>
+    private bool MayRun(string kind)
+    {
+        var programs = system.List("/proc")
+            .Where(name => name.All(char.IsAsciiDigit))
+            .Select(pid => system.Read($"/proc/{pid}/comm"))
+            .OfType<string>()
+            .ToList();
+        return programs.Count == 0 || programs.Contains($"ceph-{kind}") || programs.Contains($"crimson-{kind}");
     }
 }

@@ -21,7 +21,7 @@ internal sealed class LocalCephOsds(StorageSystem system)
     /// <summary>How long writes would hang after this host's death; null = it has no OSD.</summary>
     public StorageDelay? Delay()
     {
-        if (!LocalCephDaemons.IdsOf(system, "osd").Any()) return null;
+        if (!LocalCephDaemons.Of(system, "osd").Any()) return null;
         try
         {
             return _lastKnown = _delay.Get("", Ask);
