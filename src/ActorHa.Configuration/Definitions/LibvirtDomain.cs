@@ -50,6 +50,13 @@ public sealed class LibvirtDomain
     /// <summary>A copy of the domain's XML element.</summary>
     public XElement Element => new(_domain);
 
+    /// <summary>Whether libvirt keeps a TPM's state for the domain.</summary>
+    public bool HasEmulatedTpm => EmulatedTpms(_domain).Any();
+
+    /// <summary>The <c>backend</c> elements of a domain's emulated TPMs.</summary>
+    public static IEnumerable<XElement> EmulatedTpms(XElement domain) =>
+        domain.Descendants("tpm").Elements("backend").Where(backend => (string?)backend.Attribute("type") == "emulator");
+
     /// <summary>The domain's type: <c>kvm</c>, <c>qemu</c>, …</summary>
     public string Type => (string?)_domain.Attribute("type") ?? "";
 

@@ -44,9 +44,42 @@ public sealed class ReturningMemberTests
     public void An_excluded_host_does_not_leave_while_libvirt_cannot_be_asked()
     {
         using var machine = new TestMachine();
-        var settings = machine.Found() with { StateDir = machine.Host.At("/state") };
-        new ManagedVmList(ManagedVmList.FolderIn(settings.StateDir)).Write([new("libvirt", "mail", "mail", "", "applejack")], _ => true);
-        Assert.Throws<SetupException>(() => new ExcludedDomains(machine.Host, settings).Undefine().ToList());
+        Assert.Throws<SetupException>(() => UndefineMail(machine, _ => null));
+    }
+
+    [Fact]
+    public void A_libvirt_before_8_9_undefines_a_domain_only_if_it_has_no_TPM()
+    {
+        const string WithTpm = "<domain><devices><tpm><backend type='emulator'/></tpm></devices></domain>";
+        using var machine = new TestMachine();
+        Assert.Contains("no longer defined", Assert.Single(UndefineMail(machine, words => OldVirsh(words, "<domain/>"))));
+
+        using var second = new TestMachine();
+        Assert.Contains("8.9", Assert.Throws<SetupException>(() => UndefineMail(second, words => OldVirsh(words, WithTpm))).Message);
+
+        static string? OldVirsh(string[] words, string xml) => words.Contains("--keep-tpm") ? null : Virsh(words, xml);
+    }
+
+    [Fact]
+    public void An_excluded_host_keeps_the_saved_memory_and_the_snapshots_of_a_domain()
+    {
+        const string Saved = "/var/lib/libvirt/qemu/save/mail.save";
+        using var machine = new TestMachine().With(Saved, "memory");
+        UndefineMail(machine, words =>
+        {
+            if (words[0] == "undefine") File.Delete(machine.Host.At(Saved));
+            return words[0] switch
+            {
+                "snapshot-list" => "monday\nbefore update\n\n",
+                "checkpoint-list" => "night\n\n",
+                "snapshot-dumpxml" or "checkpoint-dumpxml" => words[^1],
+                _ => Virsh(words, "<domain/>"),
+            };
+        });
+        string[] files = ["save", "snapshot-001.xml", "snapshot-002.xml", "checkpoint-001.xml"];
+        Assert.Equal(
+            ["memory", "monday", "before update", "night"],
+            files.Select(file => File.ReadAllText(machine.Host.At($"/var/backups/actorha/mail.{file}"))));
     }
 
     [Theory]
@@ -60,5 +93,22 @@ public sealed class ReturningMemberTests
         using var machine = new TestMachine().With("/etc/pve/corosync.conf", corosync);
         var steps = ProxmoxReplacement.Steps(machine.Host, TestMachine.Member("pve1", 11), TestMachine.Member("new", 20), isWitness);
         Assert.Equal(commands, string.Join("; ", steps.Skip(2).Select(step => step.Split(": ")[1].Replace("pvecm ", ""))));
+    }
+
+    /// <summary>The output of virsh on a host whose only domain is mail.</summary>
+    private static string Virsh(string[] words, string xml) => words[0] switch
+    {
+        "list" => $"{Guid.Empty}\n\n",
+        "domname" => "mail\n\n",
+        "dumpxml" => xml,
+        _ => "\n",
+    };
+
+    private static List<string> UndefineMail(TestMachine machine, Func<string[], string?> virsh)
+    {
+        var settings = machine.Found() with { StateDir = machine.Host.At("/state") };
+        new ManagedVmList(ManagedVmList.FolderIn(settings.StateDir)).Write([new("libvirt", "mail", "mail", "", "applejack")], _ => true);
+        var host = machine.Host with { OutputOf = (_, arguments) => virsh([.. arguments.Skip(2)]) };
+        return [.. new ExcludedDomains(host, settings).Undefine()];
     }
 }

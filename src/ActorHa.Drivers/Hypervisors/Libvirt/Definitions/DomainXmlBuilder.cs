@@ -81,7 +81,7 @@ internal static class DomainXmlBuilder
     /// <summary>Makes the TPM's state persistent. Otherwise libvirt deletes it when a transient domain stops.</summary>
     private static XElement KeepingTpm(XElement domain)
     {
-        foreach (var tpm in EmulatedTpms(domain)) tpm.SetAttributeValue("persistent_state", "yes");
+        foreach (var tpm in LibvirtDomain.EmulatedTpms(domain)) tpm.SetAttributeValue("persistent_state", "yes");
         return domain;
     }
 
@@ -97,14 +97,11 @@ internal static class DomainXmlBuilder
         .Replace("{epoch}", $"{epoch.Number}", StringComparison.Ordinal);
 
     /// <summary>Whether the guest has a TPM whose state libvirt keeps beside the definition.</summary>
-    internal static bool HasTpm(string xml) => LibvirtDomain.Read(xml, out _) is { } domain && EmulatedTpms(domain.Element).Any();
+    internal static bool HasTpm(string xml) => LibvirtDomain.Read(xml, out _) is { HasEmulatedTpm: true };
 
     /// <summary>Whether libvirt would remove the TPM's state if the domain ended without a definition.</summary>
     internal static bool MayLoseTpm(string xml) => LibvirtDomain.Read(xml, out _) is { } domain
-        && EmulatedTpms(domain.Element).Any(t => (string?)t.Attribute("persistent_state") != "yes");
-
-    private static IEnumerable<XElement> EmulatedTpms(XElement domain) =>
-        domain.Descendants("tpm").Elements("backend").Where(b => (string?)b.Attribute("type") == "emulator");
+        && LibvirtDomain.EmulatedTpms(domain.Element).Any(t => (string?)t.Attribute("persistent_state") != "yes");
 
     /// <summary>Parses a definition, fills in its placeholders for this host, and adds any missing UUID and MAC addresses.</summary>
     /// <exception cref="FormatException">The definition is not a libvirt domain.</exception>
