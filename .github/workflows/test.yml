@@ -20,7 +20,8 @@ jobs:
     container:
       image: debian:12
       # The lab creates namespaces and control groups. --init reaps the processes of the hosts that it kills.
-      options: --privileged --init --cgroupns=host
+      # On the container's overlay file system the lab's disks would be in doubt, so its folder is a volume.
+      options: --privileged --init --cgroupns=host --volume /var/tmp
     steps:
       # Without git, the checkout would be an archive without history.
       - name: Install git and the libraries that .NET needs
