@@ -29,6 +29,7 @@ public sealed class FeatureTests
         [Feature.WatchdogSuspension] = new WatchdogSuspended(A, I(1), ""),
         [Feature.LoweredVotes] = new DeviceVoteRecorded(A, default),
         [Feature.DrillOfOneLevel] = new FenceLevelDrilled(A, "", HasCut: true),
+        [Feature.NfsIds] = new VmStorageRecorded(Mail, new(A, [new("", "", IsExact: false) { NfsId = "id" }], DiskSet.Empty)),
     };
 
     private static readonly Feature[] WithoutEvent = [Feature.MemberStatus, Feature.Spreading, Feature.HistoryRequests];
