@@ -39,8 +39,8 @@ public sealed class GatedHypervisor
     private IReadOnlyDictionary<VmName, VmDefinition>? _configured;
     private bool _isCurrent;
 
-    /// <summary>Puts a driver behind a gate.</summary>
-    public GatedHypervisor(IHypervisor inner, ActionGate gate)
+    /// <summary>Puts a driver behind a gate, and connects its storage to the cluster. Without that, no start would compare disks.</summary>
+    public GatedHypervisor(IHypervisor inner, ActionGate gate, IStorageAuthority authority)
     {
         (_inner, _gate) = (inner, gate);
         _vms = inner as IKnowsVms;
@@ -56,6 +56,7 @@ public sealed class GatedHypervisor
         _holds = inner as IHoldsDisks;
         _quorumDevice = inner as IHasQuorumDevice;
         _work = inner as IKnowsHostWork;
+        Use(authority);
         gate.Changed += Tell;
     }
 

@@ -85,6 +85,9 @@ public sealed class Feature
     /// <summary>A replicated VM's configuration is taken from a host that is running.</summary>
     public static Feature TakeoverFromRunningHost { get; } = new("0.7.0");
 
+    /// <summary>The record of a file on NFS has <see cref="DiskIdentity.NfsId"/>.</summary>
+    public static Feature NfsIds { get; } = new("0.7.0");
+
     /// <summary>Its name in a message.</summary>
     public string Name { get; }
 

@@ -26,6 +26,7 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
             if (identity is not null) facts = facts with { Identities = facts.Identities.Add(identity) };
             facts = facts.With(DoubtByStack(path, real));
             if (identity is null && NeedsIdentity(real)) facts = facts.With(new(path, "has no ID that would tell it from a copy", null));
+            facts = facts.With(DoubtByFileSystem(path, real));
         }
         foreach (var (name, path) in vm.OfHypervisor)
         {
@@ -53,11 +54,25 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
         if (system.DeviceOf(real) is { } device) return OfDevice(device) is { } id ? new(path, PlainText.Short(id), IsExact: true) : null;
         if (IsDevice(real) || Mount.Of(system, real) is not { } mount) return null;
         if (mount.IsLocal) return RootSquashFileAccess.Identify(real) is { } file ? new(path, file, IsExact: true) : null;
-        // Two hosts may reach one server by different addresses.
-        var source = mount["addr"] is { } server && mount.Type is "nfs" or "nfs4"
-            ? $"{server}:{mount.Source[(mount.Source.IndexOf(':', mount.Source.IndexOf(']') + 1) + 1)..]}"
-            : $"{mount.Type}:{mount.Source}";
-        return new(path, $"{source}/{Path.GetRelativePath(mount.Place, real)}", IsExact: false);
+        var inMount = Path.GetRelativePath(mount.Place, real);
+        if (mount is not { Type: "nfs" or "nfs4" } || mount["addr"] is not { } address)
+            return new(path, $"{mount.Type}:{mount.Source}/{inMount}", IsExact: false);
+
+        // An IPv6 address has colons of its own, and stands in brackets.
+        var colon = mount.Source.IndexOf(':', mount.Source.IndexOf(']') + 1);
+        var server = mount.Source[..Math.Max(colon, 0)].ToLowerInvariant();
+        var onServer = $"{mount.Source[(colon + 1)..]}/{inMount}";
+        return new(path, $"{address}:{onServer}", IsExact: false) { NfsId = NfsIdOf($"{server}:{onServer}", mount, real) };
+    }
+
+    /// <summary>See <see cref="DiskIdentity.NfsId"/>. Journals contain it, so its form cannot change.</summary>
+    private string? NfsIdOf(string name, Mount mount, string real)
+    {
+        // The columns are NV, SERVER, PORT, DEV, FSID and FSC (fs/nfs/client.c).
+        var fsid = (system.Read("/proc/fs/nfsfs/volumes") ?? "").Split('\n')
+            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .FirstOrDefault(columns => columns.Length > 4 && columns[3] == mount.Number)?[4];
+        return fsid is not null && RootSquashFileAccess.InodeOf(real) is { } inode ? $"{name} (FSID {fsid}, inode {inode})" : null;
     }
 
     /// <summary>
@@ -69,6 +84,12 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
             return BlockDeviceStack.IsDrbd(device) ? null : _stack.DoubtAbout(disk, _stack.PartsOf(device));
         return !IsDevice(real) && Mount.Of(system, real) is { } mount ? _stack.DoubtAbout(disk, mount) : null;
     }
+
+    /// <summary>Such a file keeps an identity, because the VM's last host would take a recorded disk without one for replaced.</summary>
+    private DiskDoubt? DoubtByFileSystem(string disk, string real) =>
+        !IsDevice(real) && Mount.Of(system, real) is { IsLocal: false, IsShared: false } mount
+            ? new(disk, $"is on a file system that is not known to be shared ({mount.Type})", Remedy: null)
+            : null;
 
     /// <summary>Null for a device that may be the same as one with another ID, such as DRBD's.</summary>
     private string? OfDevice(string name)

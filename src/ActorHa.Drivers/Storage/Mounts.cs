@@ -12,8 +12,16 @@ internal sealed partial record Mount(string Place, string Type, string Source, s
     /// <summary>The mount's device or export, without a folder.</summary>
     public string Device { get; private init; } = "";
 
+    /// <summary>The kernel's number of the file system, as <c>MAJOR:MINOR</c>.</summary>
+    public string Number { get; private init; } = "";
+
     /// <summary>Only one host can have it mounted.</summary>
     public bool IsLocal => Type is "ext2" or "ext3" or "ext4" or "xfs" or "btrfs" or "zfs" or "f2fs" or "tmpfs";
+
+    /// <summary>It is a network or cluster file system. One that is neither this nor <see cref="IsLocal"/> may be either.</summary>
+    public bool IsShared => Type
+        is "nfs" or "nfs4" or "cifs" or "smb3" or "ceph" or "fuse.ceph-fuse" or "fuse.glusterfs"
+        or "ocfs2" or "gfs2" or "lustre" or "gpfs" or "beegfs";
 
     /// <summary>Whether a path is a folder, or lies below it.</summary>
     public static bool Holds(string folder, string path) => folder == "/" || $"{path}/".StartsWith($"{folder}/", StringComparison.Ordinal);
@@ -33,10 +41,12 @@ internal sealed partial record Mount(string Place, string Type, string Source, s
     {
         foreach (var line in (system.Read("/proc/self/mountinfo") ?? "").Split('\n'))
             if (line.Split(" - ", 2) is [var left, var right]
-                && left.Split(' ') is [_, _, _, var root, var place, ..] && right.Split(' ') is [var type, var source, var options])
+                && left.Split(' ') is [_, _, var number, var root, var place, ..]
+                && right.Split(' ') is [var type, var source, var options])
                 yield return new(Unescape(place), type, Unescape(source.TrimEnd('/') + root.TrimEnd('/')), options.Split(','))
                 {
                     Device = Unescape(source),
+                    Number = number,
                 };
     }
 
