@@ -30,6 +30,7 @@ internal static class ReplicaReports
         if (r is null || r.Since < s.Restored)
             return facts is { HasLocalDisks: true, Home: { } home } ? UnsentWritesRules.Begin(s, v, vm, facts, home) : null;
         return ReplicaSources.Resumed(s, v, vm, r, facts)
+            ?? LastWrites.EndRecordedStop(s, vm, r)
             ?? ReplicaSources.ChoiceOverruled(s, vm, r)
             ?? ReplicaSources.Moved(s, v, vm, r, facts)
             ?? ReplicaSources.Ended(s, v, vm, r)
@@ -42,6 +43,7 @@ internal static class ReplicaReports
     {
         if (r.Takeover is not null || r.Hosts.Keys.Any(host => r.StepOf(s, host) is not null)) return false;
         if (facts is { HasLocalDisks: false }) return true;
+        if (r.Chosen is not null) return false;
         return config.MaxDataLoss is null && r.HeldJobs.IsEmpty && s.Config.Hosts.Keys.All(host => r.On(host).Outdated is null);
     }
 

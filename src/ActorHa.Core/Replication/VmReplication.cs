@@ -32,7 +32,7 @@ public sealed record VmReplication(MemberName Source, long Since)
     [Since("0.5.0")]
     public CompleteReplica? Complete { get; init; }
 
-    /// <summary>What members of 0.6.0 record of a stopped VM. No rule reads it, because the disks of a stopped VM can change.</summary>
+    /// <summary>What members of 0.6.0 record of a stopped VM. Later versions ignore it, since its disks can change.</summary>
     [Since("0.6.0")]
     public SourceStop? Stopped { get; init; }
 
