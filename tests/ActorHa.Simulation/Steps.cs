@@ -117,6 +117,12 @@ public sealed record Base(
 
     /// <inheritdoc cref="Plan.Losses"/>
     public int Losses { get; init; } = 1;
+
+    /// <summary>What is tried when the site has recovered. After a forecast, applejack is lost.</summary>
+    public Aftermath Aftermath { get; init; }
+
+    /// <inheritdoc cref="Plan.LastFault"/>
+    public Fault? LastFault { get; init; }
 }
 
 /// <summary>One step of the protocol in a base story.</summary>
@@ -147,6 +153,7 @@ public sealed record Meeting(Base Base, int Seed, ImmutableArray<AtStep> Faults)
     {
         var plan = new Plan(Seed, Base.Variant ?? Variant.Plain, Base.Length, Faults.Length > 0 && Seed % 4 == 0 ? 0 : 1, Faults.Length > 0 ? (Fate)(Seed / 4 % 4) : Base.Fate, [.. Faults.Select(f => f.Fault)]);
         plan = plan with { Core = Base.Core ?? plan.Core, Losses = Base.Losses };
+        plan = plan with { Aftermath = Base.Aftermath, LastFault = Base.LastFault, Victim = 0 };
         var counts = new Dictionary<Step, int>();
         var open = new List<Action>();
         var result = Run.Play(plan with { Faults = [], Unattended = Base.Unattended }, world =>

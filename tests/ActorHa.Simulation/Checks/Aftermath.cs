@@ -31,13 +31,13 @@ public enum Aftermath
 /// <summary>Plays an <see cref="Aftermath"/>.</summary>
 public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
 {
-    /// <summary>Seconds after which every member has checked the fence devices again.</summary>
+    /// <summary>Seconds after which every member has repeated a check of a fence device that had failed.</summary>
     private const int Settle = 35;
 
     /// <summary>Seconds for a failover: a watchdog's proof, a file server's lease of 90 s, the start order, and retries.</summary>
     private const int FailoverWithin = 240;
 
-    /// <summary>The same after a damage, which may first have a host fenced or emptied.</summary>
+    /// <summary>Seconds in which a damage may have a host fenced or emptied.</summary>
     private const int SettleAfterDamage = 75;
 
     /// <summary>A move that cannot begin fails after a minute.</summary>
@@ -50,6 +50,9 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
 
     private List<SimMember> Hosts =>
         [.. world.Hosts.Where(host => host is { IsConfigured: true, IsInstalled: true, Machine.Powered: true })];
+
+    /// <summary>Seconds after which every member has checked the fence devices again, and has repeated a check that was in doubt.</summary>
+    private double DevicesAreCheckedWithin => (State.Config.Timers.ProtectionCheck + State.Config.Timers.RetryMost).TotalSeconds * 1.5;
 
     /// <summary>An order from the safety phase has come late: it may undo what was promised.</summary>
     private bool IsDisturbed => world.Audit.Counts.Disturbances != _orders;
@@ -80,11 +83,20 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
     /// <summary>Does one or two lasting damages that lose no VM by themselves, and lets every member notice them.</summary>
     private void Damage()
     {
+        List<Fault> damages = plan.LastFault is { } given ? [given] : DrawDamages();
+        foreach (var damage in damages) Catalogue.Of(damage.Kind).Start(world, damage);
+
+        var isDeviceCutOff = !world.Members.All(world.Network.ReachesChassis);
+        world.Run(Math.Max(SettleAfterDamage, isDeviceCutOff ? DevicesAreCheckedWithin : 0));
+    }
+
+    private List<Fault> DrawDamages()
+    {
         List<string> kinds =
             ["link cut", "link cut", "link cut one way", "main link unplugged", "chassis unreachable", "etcd member down", "agent down"];
-        for (var left = 1 + _dice.Next(2); left > 0; left--)
-            Catalogue.Of(Pick(kinds)).Start(world, new Fault(0, "", _dice.Next(world.Size), 0, _dice.Next(1 << 20)));
-        world.Run(SettleAfterDamage);
+        return [.. Enumerable.Range(0, 1 + _dice.Next(2)).Select(_ => Of(Pick(kinds)))];
+
+        Fault Of(string kind) => new(0, kind, _dice.Next(world.Size), 0, _dice.Next(1 << 20));
     }
 
     private void KeepsTheForecast()
@@ -92,7 +104,7 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         if (plan.Aftermath == Aftermath.ForecastWithDamage) Damage();
         var living = Hosts.FindAll(host => State.Host(host.Name).IsLiving);
         if (living.Count == 0) return;
-        var victim = Pick(living);
+        var victim = plan.Victim is { } number ? world.Hosts[number] : Pick(living);
         // An agent that has started without quorum knows no host yet, and has no forecast for any.
         var askable = Hosts.Append(world.Admin).Where(member => member.Mind?.State.Host(victim.Name).IsLiving == true).ToList();
         if (askable.Count == 0) return;
@@ -113,9 +125,7 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
 
         world.Say("aftermath", "the first fence level ignores commands, and reports every host as off");
         (world.Chassis.Odd, world.Chassis.Ignores) = (Power.Off, true);
-        // A member reads the level at its next check, and again a moment later.
-        var limit = (State.Config.Timers.ProtectionCheck + State.Config.Timers.RetryMost).TotalSeconds * 1.5;
-        if (!Within(limit, () => Hosts.TrueForAll(host => Arming.WhyNot(State, host.Name).Length > 0)))
+        if (!Within(DevicesAreCheckedWithin, () => Hosts.TrueForAll(host => Arming.WhyNot(State, host.Name).Length > 0)))
             Fail("a fence level that reports off for running hosts is still armed");
         if (IsDisturbed) return;
 

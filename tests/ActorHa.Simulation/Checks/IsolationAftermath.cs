@@ -82,7 +82,7 @@ internal sealed class IsolationAftermath(WorldModel world, Fault fault, Liveness
         var rules = VmRelations.Of(State.Config.Vms);
         var hasOtherReasons = rules.HasPlacementRules(vm) || rules.HasPlacementRules(other);
         // A DRBD copy without the handler is good for a move, but the forecast gives it no failover.
-        var hasItsData = NewestData.Of(State, vm, there).IsYes && State.Vm(vm).Storage?.Replicas.IsEmpty != false;
+        var hasItsData = DiskContents.AreNewestOn(world, vm, world.Member(there)) && !DiskContents.DrbdResources(world, vm).Any();
         return !hasOtherReasons && hasItsData && !world.Member(there).Machine.Lacks(vm);
     }
 }

@@ -70,8 +70,11 @@ public sealed class Liveness(WorldModel world, Plan plan)
 
         // The proof of a lost host may turn a wait for memory into one that needs an operator. A person may come back to a guest that
         // they have shut down only after the faults have ended.
-        (int, int, string, int, int, int, int) Disturbances() =>
-            (world.Audit.Counts.Disturbances, world.Audit.Counts.Departures, Back, Resets, Acts, ProvenOff, world.TasksBegun);
+        (int, int, int, string, int, int, int, int) Disturbances()
+        {
+            var counts = world.Audit.Counts;
+            return (counts.Disturbances, counts.OwnChanges, counts.Departures, Back, Resets, Acts, ProvenOff, world.TasksBegun);
+        }
     }
 
     private void Heal()
@@ -311,15 +314,16 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (v.Active && v.MoveTo is null && running.Any(m => s.Owns(m.Name, vm) && m.Machine.Processes.Exists(p => IsIts(p, vm, v)))) continue;
             if (world.Audit.Exempt(Exemption.DataOnLostHost, Lost.Length > 0 && !HasUsableCopy(_core, vm))) continue;
             if (world.Audit.Exempt(Exemption.DataOnLostHost, v.Pin is { } pin && IsLost(pin.Host))) continue;
-            var allowed = HostCapacity.Allowed(s, vm).Where(h => running.Any(m => m.Name == h)).ToList();
+            var allowed = UsableHosts(s, vm, running);
             if (v.Replication is not null && allowed.Count == 0 && config.MayRunOn(_core.Name)) return $"{vm} waits for its data";
             // Not marked for failover: it waits for its home, or for the host that took it when a restored journal was told where it runs.
             if (!config.Failover && (allowed.Count == 0 || (s.IsOwned(vm) && !running.Any(m => m.Name == v.Owner!.Host)))) continue;
             // A strict rule is a reason to wait, if it is recorded.
             allowed.RemoveAll(h => !StrictRules.Allow(s, [vm], h));
             // Where not all fit, the rest waits, by name and reason: for memory, of which there is none indeed, or for a host that comes back.
-            var room = allowed.Exists(
-                h => s.Config.Hosts[h].MemoryMb - HostCapacity.MemoryUsed(s, h) + Preemptible(s, h, config.Priority) >= config.MemoryMb);
+            var room = allowed.Exists(h =>
+                s.Config.Hosts[h].MemoryMb - HostCapacity.MemoryUsed(s, h) + HostMemory.Preemptible(s, h, config.Priority)
+                >= config.MemoryMb);
             if (!room && !s.IsOwned(vm) && v.Waiting?.StartsWith("waits for ", StringComparison.Ordinal) == true) continue;
             return $"{vm} does not run (owner {v.Owner?.Host.ToString() ?? "none"}, {v.Waiting ?? "no reason recorded"})";
         }
@@ -362,9 +366,17 @@ public sealed class Liveness(WorldModel world, Plan plan)
     private bool IsIts(SimProcess p, VmName vm, VmState v) => p.Vm == vm && (p.Epoch == v.Epoch || p.Pid == v.Adopted
         || (plan.Fate != Fate.Healed && v.Active && v.Search?.Results.GetValueOrDefault(v.Owner!.Host)?.Pid == p.Pid));
 
-    /// <summary>Memory of those on a host that must make room for one of this priority.</summary>
-    private static long Preemptible(ClusterState s, MemberName host, int priority) =>
-        s.Config.Vms.Where(v => v.Value.Preemptible && v.Value.Priority < priority && s.Owns(host, v.Key)).Sum(v => v.Value.MemoryMb);
+    /// <summary>
+    /// The hosts among these that the VM can use. The product's answer only adds hosts, such as those with a replica that it accepts. If
+    /// it wrongly denies that a host has the data, the disks still show it.
+    /// </summary>
+    private List<MemberName> UsableHosts(ClusterState s, VmName vm, SimMember[] running)
+    {
+        var config = s.Config.Vms[vm];
+        var withData = running.Where(host => config.Failover && config.MayRunOn(host.Name) && DiskContents.AreNewestOn(world, vm, host));
+        var offered = HostCapacity.Allowed(s, vm).Where(host => running.Any(m => m.Name == host));
+        return [.. offered.Union(withData.Select(host => host.Name))];
+    }
 
     /// <summary>What the members say.</summary>
     internal string Refusals() => string.Join(

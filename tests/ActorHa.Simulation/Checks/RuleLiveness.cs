@@ -29,7 +29,8 @@ internal static class RuleLiveness
             var away = rules.With(vm).Where(other => IsSettled(s, other) && !s.Owns(host, other)).ToList();
             if (beside.Count + away.Count == 0) continue;
             var broken = $"the rule between {vm} and {beside.Concat(away).First()} is broken";
-            if (!audit.Placement.MayBeBroken(beside.Count > 0 ? [] : rules.Group(vm))) return broken;
+            List<VmName> concerned = beside.Count > 0 ? [vm, .. beside] : [.. rules.Group(vm)];
+            if (!audit.Placement.MayBeBroken(concerned, isSplitGroup: beside.Count == 0)) return broken;
             if (!told.Any(refusal => refusal.Kind == AlarmKind.PlacementRule)) return $"{broken}, and there is no alarm";
         }
         return null;

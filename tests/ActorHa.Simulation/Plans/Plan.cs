@@ -24,8 +24,11 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
     /// <summary>What is tried when the site has recovered.</summary>
     public Aftermath Aftermath { get; init; }
 
-    /// <summary>The fault of <see cref="Aftermath.Isolation"/>.</summary>
+    /// <summary>The fault of <see cref="Aftermath.Isolation"/>, or the damage before a forecast; null = that is drawn.</summary>
     public Fault? LastFault { get; init; }
+
+    /// <summary>The number of the host that is lost after a forecast; null = it is drawn.</summary>
+    public int? Victim { get; init; }
 
     /// <summary>The faults of the safety phase, and the last one.</summary>
     public IEnumerable<Fault> AllFaults => LastFault is null ? Faults : Faults.Append(LastFault);

@@ -141,6 +141,9 @@ public static class Directed
         .. DirectedPower.All,
         .. DirectedOperations.All,
         .. DirectedSizes.All,
+        .. DirectedLimitsOfGuests.All,
+        .. DirectedLimitsOfRestores.All,
+        .. DirectedLimitsOfRecovery.All,
     ];
 
     /// <summary>Plays those whose name holds a part; exit code 1 where something was found.</summary>

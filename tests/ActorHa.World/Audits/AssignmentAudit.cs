@@ -84,9 +84,11 @@ internal sealed class AssignmentAudit(WorldModel world) : GuaranteeAudit(world, 
         var processes = World.Member(host).Machine.Processes.FindAll(process => process.Vm == vm);
         if (s.Owns(host, vm) && processes.Exists(process => process.Epoch == s.Vm(vm).Epoch && !process.Guest.IsInert))
             Breach($"{host} is about to kill {vm}, which it may run");
-        if (processes.Find(process => process.Pid == stray.Pid) is not { ByRight: true, Guest.AwaitsHandMigration: false }) return;
+        if (processes.Find(process => process.Pid == stray.Pid) is not { ByRight: true, Guest.AwaitsHandMigration: false } found)
+            return;
         // Of two copies, one must go.
-        if (World.RunsOn(vm.Value).Length > 1 || Exempt(Exemption.StrayAfterRestore, s.Restored > 0)) return;
+        if (World.RunsOn(vm.Value).Length > 1) return;
+        if (Exempt(Exemption.StrayAfterRestore, Audit.Restores.IsUnclaimed(found.Guest))) return;
         Breach($"{host} is about to kill {vm}, which was running before the cluster managed it");
     }
 

@@ -41,6 +41,7 @@ public sealed class Audit
             // These come last, so that the checks see the world as it was when the entry was committed.
             new Reactions(world),
             Knowledge = new(world),
+            Restores = new(world),
         ];
     }
 
@@ -58,6 +59,9 @@ public sealed class Audit
 
     /// <summary>How often each exemption was used.</summary>
     public IReadOnlyDictionary<Exemption, int> Exemptions => _exemptions;
+
+    /// <summary>An exemption that this run does not grant. A story needs an exemption if it then has a finding.</summary>
+    public Exemption? Withheld { get; set; }
 
     /// <summary>How many actions and entries were checked.</summary>
     public long Checks { get; internal set; }
@@ -79,6 +83,7 @@ public sealed class Audit
 
     internal Appends Appends { get; }
     internal FailedHosts FailedHosts { get; }
+    internal Restores Restores { get; }
     internal SingleWriterAudit SingleWriter { get; }
     internal AssignmentAudit Assignments { get; }
     internal PowerAudit Power { get; }
@@ -103,8 +108,9 @@ public sealed class Audit
     /// <summary>Returns the condition, and counts a use of the exemption if it holds. Ask it last, where a finding would follow.</summary>
     public bool Exempt(Exemption exemption, bool when = true)
     {
-        if (when) _exemptions[exemption] = _exemptions.GetValueOrDefault(exemption) + 1;
-        return when;
+        if (!when || exemption == Withheld) return false;
+        _exemptions[exemption] = _exemptions.GetValueOrDefault(exemption) + 1;
+        return true;
     }
 
     /// <summary>Ends the run if anything was found.</summary>
@@ -129,7 +135,6 @@ public sealed class Audit
     /// <summary>The journal was restored or recovered, and has lost its newest entries.</summary>
     internal void EntriesLost()
     {
-        Exempt(Exemption.LostEntries);
         foreach (var part in _parts) part.OnEntriesLost();
     }
 
@@ -152,7 +157,7 @@ public sealed class Audit
     internal void CommandGiven(SimMember at, Command command)
     {
         Data.CommandGiven(command);
-        Commands.Given(command);
+        Commands.Given(at, command);
         if (_world.Cadence == Cadence.Steady) return;
         var line = $"at {at.Name}: {command}";
         _world.Say("operator", line[..Math.Min(140, line.Length)]);
@@ -172,7 +177,7 @@ public sealed class Audit
     internal void Spawned(SimMachine machine, SimProcess process)
     {
         Recovery.Unblocked(process.Vm);
-        OnlyCopies.Spawned(process);
+        OnlyCopies.Spawned(_world.Member(machine.Name), process);
         if (process.Guest.IsExecuting) Executes(machine, process);
         if (process.ByHand || process.ByRight) return;
         if (process.Guest.IsExecuting) _world.Starts.Add((_world.Time.Now, machine.Name, process.Vm));
@@ -186,6 +191,7 @@ public sealed class Audit
         var isOurs = Responsibility.Covers(machine, process);
         SingleWriter.Executes(machine, process, isOurs);
         Data.Executes(machine, process, isOurs);
+        Restores.Executes(process.Vm);
     }
 
     /// <summary>An agent tells its driver to stop a VM.</summary>

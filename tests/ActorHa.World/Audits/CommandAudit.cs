@@ -5,7 +5,7 @@ namespace ActorHa.World;
 /// <summary>I9 for what commands promise: about observe mode, maintenance, a stopped cluster, and unmanaged guests.</summary>
 internal sealed class CommandAudit(WorldModel world) : GuaranteeAudit(world, "I9")
 {
-    private readonly HashSet<MemberName> _forced = [];
+    private readonly List<ForcedCommand> _forced = [];
 
     /// <summary>The boots that have had the time to disarm their watchdog for this maintenance.</summary>
     private readonly Dictionary<MemberName, BootId> _disarmed = [];
@@ -14,16 +14,23 @@ internal sealed class CommandAudit(WorldModel world) : GuaranteeAudit(world, "I9
     private readonly Instant[] _neededWatchdogAt = new Instant[world.Size];
     private Instant _stoppedUntil;
 
-    public void Given(Command command)
+    public void Given(SimMember at, Command command)
     {
-        if (command is PowerHost { Force: true } power) _forced.Add(power.Host);
-        if (command is DrillHost { Force: true } drill) _forced.Add(drill.Host);
-        if (command is DrillWatchdog { Force: true } watchdog) _forced.Add(watchdog.Host);
+        MemberName? forced = command switch
+        {
+            PowerHost { Force: true } power => power.Host,
+            DrillHost { Force: true } drill => drill.Host,
+            DrillWatchdog { Force: true } drill => drill.Host,
+            _ => null,
+        };
+        if (forced is { } host) _forced.Add(new(command, host, at, at.Life));
     }
 
     /// <summary>A member has answered a command that was given at that time.</summary>
     public void Answered(SimMember at, Command command, Instant given, AnswerCommand answer)
     {
+        foreach (var forced in _forced.Where(forced => ReferenceEquals(forced.Command, command))) forced.IsAnswered = true;
+
         if (command is not StopCluster { For: { } limit } || !answer.Accepted) return;
         if (State is { IsStopped: true, Stop: { } stop } && at.Mind?.State.Stop?.Index == stop.Index)
             _stoppedUntil = given + (limit / FastestClock);
@@ -35,7 +42,9 @@ internal sealed class CommandAudit(WorldModel world) : GuaranteeAudit(world, "I9
         Audit.Checks++;
         if (State.Observation is not { } observation) return;
         if (Exempt(Exemption.ObserveModeNotYetRead, observation.GivingBack.Contains(by.Name))) return;
-        if (!Exempt(Exemption.ObserveModeAfterRestore, Audit.Appends.LostAt is not null)) Breach($"{by.Name} {what} in observe mode");
+
+        var hasNotReadRestore = Audit.Appends.LostAt is not null && by.SeenIn(World.Journal.Line) == 0;
+        if (!Exempt(Exemption.ObserveModeAfterRestore, hasNotReadRestore)) Breach($"{by.Name} {what} in observe mode");
     }
 
     /// <summary>A driver is told to start or stop a guest that only has the name or number of a managed VM.</summary>
@@ -61,6 +70,13 @@ internal sealed class CommandAudit(WorldModel world) : GuaranteeAudit(world, "I9
         if (!Exempt(Exemption.WatchdogStillArmed, !couldDisarm)) Breach($"the watchdog of {host.Name} resets it under maintenance");
     }
 
+    /// <summary>The append of a command that is over may still be committed, but only as the very next entry.</summary>
+    internal override void OnEntry(ClusterState before, SimMember by, JournalEntry entry)
+    {
+        _forced.RemoveAll(forced => forced.HasHadItsLastEntry);
+        foreach (var forced in _forced) forced.HasHadItsLastEntry = forced.IsAnswered || forced.At.Life != forced.Life;
+    }
+
     internal override void OnEvent(ClusterState s, SimMember by, JournalEntry entry, Event e)
     {
         switch (e)
@@ -68,7 +84,7 @@ internal sealed class CommandAudit(WorldModel world) : GuaranteeAudit(world, "I9
             case FenceRequested request when entry.Command is "power off" or "drill": CheckUnmanagedGuests(request.Host); break;
             case WatchdogDrillBegan drill: CheckUnmanagedGuests(drill.Host); break;
             case ClusterStopBegan: _stoppedUntil = default; break;
-            case ClusterStopEnded { By: "time" } when Now < _stoppedUntil && !Exempt(Exemption.WaitAfterRestore, s.Restored > 0):
+            case ClusterStopEnded { By: "time" } when Now < _stoppedUntil:
                 Breach("the cluster starts before the limit of the last cluster stop");
                 break;
             case VmAdopted adopted when World.Inventory.Unmanaged.FirstOrDefault(guest => guest.Pid == adopted.Pid) is { } guest:
@@ -81,7 +97,7 @@ internal sealed class CommandAudit(WorldModel world) : GuaranteeAudit(world, "I9
     {
         foreach (var guest in World.Inventory.Unmanaged.Where(guest => guest.Host.Name == host && guest.IsRunning))
         {
-            if (Exempt(Exemption.ForcedPowerOff, _forced.Contains(host))) continue;
+            if (Exempt(Exemption.ForcedPowerOff, _forced.Exists(forced => forced.Host == host))) continue;
             if (Exempt(Exemption.GuestNotYetSeen, guest.Guest.KnownAt is null)) continue;
             Breach($"{host} is to lose its power under the unmanaged guest {guest.Name}, without --force");
         }
@@ -89,4 +105,12 @@ internal sealed class CommandAudit(WorldModel world) : GuaranteeAudit(world, "I9
 
     private static bool IsBusy(ClusterState s, MemberName host) => s.Vms.Keys.Any(vm =>
         s.OperationOf(vm)?.Involves(s, host) == true || (s.Owns(host, vm) && s.PhaseOf(vm) == VmPhase.Starting));
+
+    /// <summary>A command with <c>--force</c> against a host, and the agent process that has got it.</summary>
+    private sealed record ForcedCommand(Command Command, MemberName Host, SimMember At, int Life)
+    {
+        public bool IsAnswered { get; set; }
+
+        public bool HasHadItsLastEntry { get; set; }
+    }
 }

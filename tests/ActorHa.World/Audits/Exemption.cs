@@ -26,6 +26,7 @@ public sealed class Exemption
     public static Exemption WronglyConfirmedOff { get; } = new(People);
     public static Exemption PlainQemuRanBefore { get; } = new(People);
     public static Exemption DiskUnderTwoNames { get; } = new(People);
+    public static Exemption OldDiskRunByPeople { get; } = new(People);
     public static Exemption ReplicatedByPeople { get; } = new(People);
     public static Exemption ForcedPowerOff { get; } = new(People);
     public static Exemption PlacedByPeople { get; } = new(People);
@@ -48,7 +49,6 @@ public sealed class Exemption
     public static Exemption TakeoverLostInRestore { get; } = new(Restore);
     public static Exemption StrayAfterRestore { get; } = new(Restore);
     public static Exemption ObserveModeAfterRestore { get; } = new(Restore);
-    public static Exemption WaitAfterRestore { get; } = new(Restore);
 
     public static Exemption ContainerInMaintenance { get; } = new(Power);
     public static Exemption HostCouldNotAnswer { get; } = new(Power);

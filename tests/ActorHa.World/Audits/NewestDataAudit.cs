@@ -67,7 +67,8 @@ internal sealed class NewestDataAudit(WorldModel world) : GuaranteeAudit(world, 
     {
         var disks = World.Storage.DisksOf(process);
         if (isOurs && !process.ByRight) CheckDisks(machine, process.Vm, disks);
-        WentBackTo(disks);
+        if (isOurs && !process.ByRight) WentBackTo(disks);
+        else PeopleWentBackTo(disks);
         SimReplication.Of(World, process.Vm)?.Audit.Executes(World.Member(machine.Name), process);
         if (isOurs) CheckMemory(machine, process, disks);
     }
@@ -90,7 +91,7 @@ internal sealed class NewestDataAudit(WorldModel world) : GuaranteeAudit(world, 
             case HostReported report:
                 // People have started these guests unmanaged, on the configured disks.
                 foreach (var process in World.ProcessesIn(report).Where(process => process.Guest.Disks is null))
-                    WentBackTo(World.Storage.Configured(process.Vm) ?? DiskSet.Empty);
+                    PeopleWentBackTo(World.Storage.Configured(process.Vm) ?? DiskSet.Empty);
                 break;
             case VmStorageRecorded { Storage: { } storage } chosen when entry.Command == "use copy":
                 World.Storage.Accepted(chosen.Vm, storage.Host);
@@ -100,8 +101,8 @@ internal sealed class NewestDataAudit(WorldModel world) : GuaranteeAudit(world, 
 
     internal override void OnEntriesLost()
     {
-        _replacements.Clear();
-        _outdatedMemory.Clear();
+        if (Exempt(Exemption.LostEntries, _replacements.Count > 0)) _replacements.Clear();
+        if (Exempt(Exemption.LostEntries, _outdatedMemory.Count > 0)) _outdatedMemory.Clear();
         foreach (var process in World.Members.SelectMany(member => member.Machine.Processes)) process.Guest.IsOfLostEntries = true;
     }
 
@@ -129,6 +130,11 @@ internal sealed class NewestDataAudit(WorldModel world) : GuaranteeAudit(world, 
 
     /// <summary>A guest writes to these disks, so they are the newest again.</summary>
     private void WentBackTo(DiskSet disks) => _replacements.RemoveAll(change => disks.Has(change.Old));
+
+    private void PeopleWentBackTo(DiskSet disks)
+    {
+        if (Exempt(Exemption.OldDiskRunByPeople, _replacements.Exists(change => disks.Has(change.Old)))) WentBackTo(disks);
+    }
 
     /// <summary>An agent that has seen a change, and records something else of that VM, could have recorded the change too.</summary>
     private void CouldHaveRecorded(ClusterState s, SimMember by, VmName vm)

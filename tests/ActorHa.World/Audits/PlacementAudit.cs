@@ -15,13 +15,15 @@ public sealed class PlacementAudit(WorldModel world) : GuaranteeAudit(world, "I1
     /// <summary>VMs whose move was given up, or whose host was not shut down after all.</summary>
     private readonly HashSet<VmName> _leftBehind = [];
 
-    /// <summary>People have placed a VM or changed the rules, or the journal was restored.</summary>
-    private bool _isPlacedByPeople;
+    /// <summary>VMs that people have placed, or that were there when the configuration changed or the journal was restored.</summary>
+    private readonly HashSet<VmName> _placedByPeople = [];
 
     /// <summary>Whether a strict rule that is broken at the end of a run has a cause outside ActorHa.</summary>
-    /// <param name="splitGroup">The VMs that should run together; empty if two that should be apart are not.</param>
-    public bool MayBeBroken(IEnumerable<VmName> splitGroup) =>
-        Exempt(Exemption.PlacedByPeople, _isPlacedByPeople) || Exempt(Exemption.GroupSplitByFailedMove, _leftBehind.Overlaps(splitGroup));
+    /// <param name="vms">The VMs that should run together, or apart.</param>
+    /// <param name="isSplitGroup">They should run together.</param>
+    public bool MayBeBroken(IReadOnlyCollection<VmName> vms, bool isSplitGroup) =>
+        Exempt(Exemption.PlacedByPeople, _placedByPeople.Overlaps(vms))
+        || Exempt(Exemption.GroupSplitByFailedMove, isSplitGroup && _leftBehind.Overlaps(vms));
 
     /// <summary>A move begins, by a migration or by a stop.</summary>
     internal void CheckNotInStandby(ClusterState s, VmName vm, MemberName target)
@@ -30,19 +32,24 @@ public sealed class PlacementAudit(WorldModel world) : GuaranteeAudit(world, "I1
         if (s.Host(target).Standby is not null && !leavesIsolatedHost) Breach($"{vm} is moved to {target}, which has gone into standby");
     }
 
+    /// <summary>A cause outside ActorHa no longer counts once the VM's strict rules hold.</summary>
+    internal override void OnEntry(ClusterState before, SimMember by, JournalEntry entry)
+    {
+        _placedByPeople.RemoveWhere(vm => StrictRules.HoldAtRest(before, vm));
+        _leftBehind.RemoveWhere(vm => StrictRules.HoldAtRest(before, vm));
+    }
+
     internal override void OnEvent(ClusterState s, SimMember by, JournalEntry entry, Event e)
     {
         if (e is VmAssigned assigned) _mayGoBackLive.Remove((assigned.Vm, assigned.Host));
         switch (e)
         {
-            case ConfigurationApplied when s.ConfigNumber > 0:
-            case JournalRestored or HostReported { Running.IsEmpty: false } or ProtectionBegan:
-            case VmAdopted adopted when s.Vm(adopted.Vm).Operation is not { Migration.IsOurs: true }:
-            case VmOperationBegan { Migration.IsOurs: false }:
-            case VmAssigned when entry.Command == "grant":
-                _isPlacedByPeople = true;
-                _movedByOperator.Clear();
-                break;
+            case ConfigurationApplied applied when s.ConfigNumber > 0: PlacedByPeople(applied.Config.Vms.Keys); break;
+            case JournalRestored or ProtectionBegan: PlacedByPeople(s.Config.Vms.Keys); break;
+            case HostReported { Running.IsEmpty: false } report: PlacedByPeople(report.Running.Select(running => running.Vm)); break;
+            case VmAdopted adopted when s.Vm(adopted.Vm).Operation is not { Migration.IsOurs: true }: PlacedByPeople([adopted.Vm]); break;
+            case VmOperationBegan { Migration.IsOurs: false } began: PlacedByPeople([began.Vm]); break;
+            case VmAssigned granted when entry.Command == "grant": PlacedByPeople([granted.Vm]); break;
             case VmAssigned taken:
                 _assignedAt[taken.Vm] = Now;
                 if (_movedByOperator.GetValueOrDefault(taken.Vm) != taken.Host) _movedByOperator.Remove(taken.Vm);
@@ -67,6 +74,12 @@ public sealed class PlacementAudit(WorldModel world) : GuaranteeAudit(world, "I1
             case HostLeaving leaving when !s.Host(leaving.Host).Leaving: _leavingAt[leaving.Host] = Now; break;
             case VmStopping stop when s.Host(entry.Who).Leaving: CheckStopOrder(s, stop.Vm, entry.Who); break;
         }
+    }
+
+    private void PlacedByPeople(IEnumerable<VmName> vms)
+    {
+        _placedByPeople.UnionWith(vms);
+        _movedByOperator.Clear();
     }
 
     /// <summary>ActorHa brings no VM to a host that has a VM which it must avoid, or away from where its group stays or goes.</summary>
@@ -102,8 +115,7 @@ public sealed class PlacementAudit(WorldModel world) : GuaranteeAudit(world, "I1
     private void CheckHasWaited(ClusterState s, VmName vm)
     {
         var waited = (Now - _assignedAt.GetValueOrDefault(vm)) * FastestClock;
-        if (waited < s.Config.Vms[vm].AfterTimeout && !Exempt(Exemption.WaitAfterRestore, s.Restored > 0))
-            Breach($"{vm} stops waiting after only {waited}");
+        if (waited < s.Config.Vms[vm].AfterTimeout) Breach($"{vm} stops waiting after only {waited}");
         if (Silent(s, vm) is [var first, ..] silent && silent.TrueForAll(other => StrictRules.KeepDown(s, other)))
             Breach($"{vm} has waited for {first}, which a strict rule keeps down");
     }

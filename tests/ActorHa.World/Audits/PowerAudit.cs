@@ -43,7 +43,7 @@ internal sealed class PowerAudit(WorldModel world) : GuaranteeAudit(world, "I3")
         if (host.Admitted != host.Joined)
         {
             if (Exempt(Exemption.PowerOffBeforeAdmission, target.Processes.TrueForAll(p => p.ByHand || p.ByRight))) return;
-            if (Exempt(Exemption.PowerOffAfterRestore, State.Restored > 0)) return;
+            if (Exempt(Exemption.PowerOffAfterRestore, Audit.Restores.AwaitsAdmission(target.Name))) return;
         }
         Breach($"{target.Name} was powered off by {by.Name} without an open request");
     }

@@ -23,7 +23,10 @@ internal sealed class ReadmissionAudit(WorldModel world) : GuaranteeAudit(world,
         }
     }
 
-    internal override void OnEntriesLost() => _fences.Clear();
+    internal override void OnEntriesLost()
+    {
+        if (Exempt(Exemption.LostEntries, _fences.Count > 0)) _fences.Clear();
+    }
 
     /// <summary>Neither a person's order nor an orderly shutdown is a fault of the host.</summary>
     private static bool IsAFault(ClusterState s, HostFenced fenced)

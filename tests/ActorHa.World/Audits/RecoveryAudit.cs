@@ -95,7 +95,7 @@ internal sealed class RecoveryAudit(WorldModel world) : GuaranteeAudit(world, "I
             var state = before.Vm(vm);
             if (config.Priority <= before.Config.Vms[taken.Vm].Priority || !config.Failover) continue;
             if (!state.Wanted || before.IsOwned(vm) || !state.GaveUpOn.Contains(taken.Host)) continue;
-            if (!NewestData.Of(after, vm, taken.Host).IsYes) continue;
+            if (!DiskContents.AreNewestOn(World, vm, World.Member(taken.Host))) continue;
             if (!Fits(before, taken.Host, config) || before.Config.Hosts.Keys.Any(host => Fits(after, host, config))) continue;
             if (Exempt(Exemption.NoMemoryReserved, MayNotUseTheMemory(before, vm))) continue;
             Breach($"{taken.Vm} takes the last memory on {taken.Host}, which {vm} needs with a higher priority");
@@ -108,7 +108,14 @@ internal sealed class RecoveryAudit(WorldModel world) : GuaranteeAudit(world, "I
     private static bool MayNotUseTheMemory(ClusterState s, VmName vm) =>
         s.Config.Policies.Shutdown == ShutdownPolicy.Freeze
         || VmRelations.Of(s.Config.Vms).HasPlacementRules(vm)
-        || Placer.Displaced(s, s.Config.Hosts.Keys.Where(host => s.Host(host).IsFit).ToHashSet()).ContainsValue(vm);
+        || s.Config.Hosts.Keys.Any(host => FitsAfterPreemption(s, host, s.Config.Vms[vm]));
+
+    private static bool FitsAfterPreemption(ClusterState s, MemberName host, VmConfig vm)
+    {
+        if (!s.Host(host).IsFit || !vm.MayRunOn(host)) return false;
+        var freed = HostMemory.Preemptible(s, host, vm.Priority);
+        return freed > 0 && HostMemory.Used(s, host) - freed + vm.MemoryMb <= s.Config.Hosts[host].MemoryMb;
+    }
 
     /// <summary>A VM that has just lost its host does not wait because of older failures on the host that is left.</summary>
     private void CheckTriedAtOnce(ClusterState s, SimMember by, VmWaiting waits)

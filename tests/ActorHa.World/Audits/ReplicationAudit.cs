@@ -122,7 +122,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
     private string? WhyWrong(VmName vm, TimeSpan loss, TimeSpan clockAhead, bool areOfOneTime)
     {
         var s = State;
-        if (_stated.Count == 0 && !Exempt(Exemption.TakeoverLostInRestore, s.Restored > 0)) return "and no entry says so";
+        if (_stated.Count == 0 && !Exempt(Exemption.TakeoverLostInRestore, Audit.Restores.AwaitsRun(vm))) return "and no entry says so";
         if (_stated is [{ Loss: { } stated }] && (Exceeds(stated) || stated == TimeSpan.Zero))
             return $"but the journal says {stated.TotalSeconds:0} s";
         if (_isAccepted) return null;

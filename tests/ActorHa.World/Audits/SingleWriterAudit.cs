@@ -75,7 +75,7 @@ internal sealed class SingleWriterAudit(WorldModel world) : GuaranteeAudit(world
 
     internal override void OnEntriesLost()
     {
-        _toFind.Clear();
+        if (Exempt(Exemption.LostEntries, _toFind.Count > 0)) _toFind.Clear();
         _unreported.UnionWith(World.Members.SelectMany(member => member.Machine.Processes).Select(process => process.Guest));
     }
 

@@ -28,6 +28,9 @@ public sealed class SimNamesake
 
     internal DiskCopyAudit Audit { get; }
 
+    /// <summary>Whether the newest writes are on this host's own disk.</summary>
+    internal bool WasLastWrittenOn(SimMember host) => _lastWriter == host;
+
     /// <summary>What a host's drivers find out about it.</summary>
     internal DiskFacts Describe(SimMember host, DiskFacts facts) => _hasId
         ? facts with { Identities = facts.Identities.Add(new(Name, $"{Name} of {host.Name}", IsExact: true)) }

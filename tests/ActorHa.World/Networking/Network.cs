@@ -93,6 +93,14 @@ public sealed class Network(WorldModel world, Random random)
         }
     }
 
+    /// <summary>Whether a link of this member is bad in either direction (cuts aside).</summary>
+    public bool HasTrouble(SimMember member)
+    {
+        for (var other = 0; other < world.Size; other++)
+            if (_trouble[member.Number, other] is not null || _trouble[other, member.Number] is not null) return true;
+        return false;
+    }
+
     /// <summary>Datagrams pass that way.</summary>
     public bool Passes(SimMember from, SimMember to, string link = LinkConfig.Main) =>
         !(link == Second ? _secondCut : _cut)[from.Number, to.Number];

@@ -21,6 +21,9 @@ public sealed class Player
     /// <summary>The world that the story is played in.</summary>
     public WorldModel World => _world;
 
+    /// <inheritdoc cref="Audit.Withheld"/>
+    public Exemption? Withheld { get; init; }
+
     /// <summary>Plays a whole story; returns it with what the cluster said this time.</summary>
     /// <exception cref="StoryException">A command is not known, or an expectation of the story is not met.</exception>
     public string Play(string story)
@@ -68,6 +71,7 @@ public sealed class Player
 
     private void Do(string line)
     {
+        _world.Audit.Withheld = Withheld;
         var w = new ScenarioLine(_world, line);
         if (HealthStories.Do(_world, w) || SiteStories.Do(_world, w) || StorageStories.Do(_world, w) || _forecasts.Do(_world, w)) return;
         if (ReplicationStories.Do(_world, w)) return;

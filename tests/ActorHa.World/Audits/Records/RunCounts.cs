@@ -13,11 +13,11 @@ public sealed class RunCounts(WorldModel world) : AuditPart(world)
     /// <summary>Events by their kind.</summary>
     public Dictionary<string, int> Events { get; } = [];
 
-    /// <summary>
-    /// What may rightly disturb a cluster at rest: orders, restarts of failed guests, and entries that were committed long after they
-    /// were decided.
-    /// </summary>
+    /// <summary>What may rightly undo a promise: orders, and entries that were committed long after they were decided.</summary>
     public int Disturbances { get; private set; }
+
+    /// <summary>Steps of failbacks, and restarts of failed guests. A cluster at rest may begin them, but they undo no promise.</summary>
+    public int OwnChanges { get; private set; }
 
     /// <summary>VM processes that have ended because their VM was migrated away.</summary>
     public int Departures { get; internal set; }
@@ -41,8 +41,17 @@ public sealed class RunCounts(WorldModel world) : AuditPart(world)
     {
         var kind = e.GetType().Name;
         Events[kind] = Events.GetValueOrDefault(kind) + 1;
-        if (IsOrder(e) || e is GuestRestartOrdered) Disturbances++;
+        if (IsOwnChange(s, entry, e)) OwnChanges++;
+        else if (IsOrder(e)) Disturbances++;
     }
+
+    private static bool IsOwnChange(ClusterState s, JournalEntry entry, Event e) => e switch
+    {
+        GuestRestartOrdered => true,
+        VmMoveOrdered => entry.Command == "failback",
+        VmOperationBegan { Migration.IsOurs: true } began => s.Vm(began.Vm).Move?.Operator == "failback",
+        _ => false,
+    };
 
     private static bool IsOrder(Event e) => e is VmWanted or VmMoveOrdered or VmOperationBegan or MaintenanceBegan or ConfigurationApplied
         or ClusterStopBegan or AgentStopAnnounced or HostLeaving or StandbyBegan or StandbyEnded or JournalRestored

@@ -18,6 +18,18 @@ public static class StrictRules
         return group.TrueForAll(other => !s.Vm(other).Wanted || HostCapacity.Allowed(s, other).Contains(host));
     }
 
+    /// <summary>Whether the VM runs where its strict rules allow it, and neither it nor a VM that they name is on its way.</summary>
+    public static bool HoldAtRest(ClusterState s, VmName vm)
+    {
+        if (!s.Config.Vms.ContainsKey(vm) || !IsAtRest(vm)) return false;
+        var rules = VmRelations.Of(s.Config.Vms);
+        var host = s.Vm(vm).Owner!.Host;
+        if (!rules.With(vm).Where(s.IsOwned).All(other => IsAtRest(other) && s.Owns(host, other))) return false;
+        return rules.ApartFrom(vm).Where(s.IsOwned).All(other => IsAtRest(other) && !s.Owns(host, other));
+
+        bool IsAtRest(VmName each) => s.PhaseOf(each) == VmPhase.Active && s.Vm(each).MoveTo is null && s.OperationOf(each) is null;
+    }
+
     /// <summary>Whether the VM has no host because all that it could use are off.</summary>
     public static bool HasLostItsHosts(ClusterState s, VmName vm) =>
         !s.IsOwned(vm) && !HostCapacity.Allowed(s, vm).Any(host => s.Host(host).IsLiving);

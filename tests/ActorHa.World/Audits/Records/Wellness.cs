@@ -24,7 +24,7 @@ internal static class Wellness
     {
         if (!host.Machine.Runs || !host.Machine.Booted) return "it does not run";
         if (host.IsVoter && !host.EtcdUp) return "its etcd member does not answer";
-        if (world.Network.AnyTrouble || !world.Journal.IsSound(host)) return "the network or the journal has a fault";
+        if (world.Network.HasTrouble(host) || !world.Journal.IsSound(host)) return "one of its links or the journal has a fault";
         if (host.Machine.Hardware.WasReplaced && world.Journal.State.Host(host.Name).Boot != host.Machine.Boot)
             return "it is not the machine whose fence was requested";
         if (host.Machine.StorageStalls) return "its storage stalls";
