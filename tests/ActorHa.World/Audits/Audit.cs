@@ -42,6 +42,7 @@ public sealed class Audit
             // These come last, so that the checks see the world as it was when the entry was committed.
             new Reactions(world),
             Knowledge = new(world),
+            Restores = new(world),
         ];
     }
 
@@ -59,6 +60,9 @@ public sealed class Audit
 
     /// <summary>How often each exemption was used.</summary>
     public IReadOnlyDictionary<Exemption, int> Exemptions => _exemptions;
+
+    /// <summary>An exemption that this run does not grant. A story needs an exemption if it then has a finding.</summary>
+    public Exemption? Withheld { get; set; }
 
     /// <summary>How many actions and entries were checked.</summary>
     public long Checks { get; internal set; }
@@ -80,6 +84,7 @@ public sealed class Audit
 
     internal Appends Appends { get; }
     internal FailedHosts FailedHosts { get; }
+    internal Restores Restores { get; }
     internal SingleWriterAudit SingleWriter { get; }
     internal AssignmentAudit Assignments { get; }
     internal PowerAudit Power { get; }
@@ -106,8 +111,9 @@ public sealed class Audit
     /// <summary>Returns the condition, and counts a use of the exemption if it holds. Ask it last, where a finding would follow.</summary>
     public bool Exempt(Exemption exemption, bool when = true)
     {
-        if (when) _exemptions[exemption] = _exemptions.GetValueOrDefault(exemption) + 1;
-        return when;
+        if (!when || exemption == Withheld) return false;
+        _exemptions[exemption] = _exemptions.GetValueOrDefault(exemption) + 1;
+        return true;
     }
 
     /// <summary>Ends the run if anything was found.</summary>
@@ -132,7 +138,6 @@ public sealed class Audit
     /// <summary>The journal was restored or recovered, and has lost its newest entries.</summary>
     internal void EntriesLost()
     {
-        Exempt(Exemption.LostEntries);
         foreach (var part in _parts) part.OnEntriesLost();
     }
 
@@ -156,7 +161,7 @@ public sealed class Audit
     {
         Data.CommandGiven(command);
         Choices.CommandGiven(command);
-        Commands.Given(command);
+        Commands.Given(at, command);
         if (_world.Cadence == Cadence.Steady) return;
         var line = $"at {at.Name}: {command}";
         _world.Say("operator", line[..Math.Min(140, line.Length)]);
@@ -176,7 +181,7 @@ public sealed class Audit
     internal void Spawned(SimMachine machine, SimProcess process)
     {
         Recovery.Unblocked(process.Vm);
-        OnlyCopies.Spawned(process);
+        OnlyCopies.Spawned(_world.Member(machine.Name), process);
         if (process.Guest.IsExecuting) Executes(machine, process);
         if (process.ByHand || process.ByRight) return;
         if (process.Guest.IsExecuting) _world.Starts.Add((_world.Time.Now, machine.Name, process.Vm));
@@ -191,6 +196,7 @@ public sealed class Audit
         SingleWriter.Executes(machine, process, isOurs);
         Data.Executes(machine, process, isOurs);
         Choices.Executes(machine, process, isOurs);
+        Restores.Executes(process.Vm);
     }
 
     /// <summary>An agent tells its driver to stop a VM.</summary>

@@ -6,7 +6,7 @@ namespace ActorHa.World;
 internal sealed class ChosenCopyAudit(WorldModel world) : GuaranteeAudit(world, "I8")
 {
     /// <summary>The choices that were recorded, until the guest has run.</summary>
-    private readonly Dictionary<VmName, (SimMember Host, string Definition)> _choices = [];
+    private readonly Dictionary<VmName, Choice> _choices = [];
 
     /// <summary>The commands that were given. The explanation of an entry tells which of them it answers.</summary>
     private readonly HashSet<UseCopy> _commands = [];
@@ -19,10 +19,13 @@ internal sealed class ChosenCopyAudit(WorldModel world) : GuaranteeAudit(world, 
     /// <summary>A person has moved the configuration of a replicated VM, or has changed its disks, and so has chosen anew.</summary>
     public void Overruled(VmName vm) => _choices.Remove(vm);
 
+    /// <summary>Whether an operator has given up this host's copy.</summary>
+    public bool IsGivenUp(VmName vm, SimMember host) => _choices.TryGetValue(vm, out var choice) && choice.Host != host;
+
     public void Executes(SimMachine machine, SimProcess process, bool isOurs)
     {
         var host = World.Member(machine.Name);
-        if (!_choices.Remove(process.Vm, out var choice) || !isOurs || choice.Host == host) return;
+        if (!_choices.Remove(process.Vm, out var choice) || !isOurs || !choice.IsBinding || choice.Host == host) return;
         if (HasOtherData(process, host, choice.Host))
             Breach($"{process.Vm} starts on the copy of {host.Name}, though an operator has chosen that of {choice.Host.Name}");
     }
@@ -47,10 +50,8 @@ internal sealed class ChosenCopyAudit(WorldModel world) : GuaranteeAudit(world, 
     {
         var words = entry.Because.Split(' ', ',');
         var (vm, host, _) = _commands.First(one => words.Contains(one.Vm.Value) && words.Contains(one.Host.Value));
-        _choices[vm] = (World.Member(host), s.Config.Vms[vm].Definition);
-
-        // Older members keep a choice only in some cases (docs/storage.md).
-        if (World.Members.Any(member => member.AgentVersion < Readers.Today)) _choices.Remove(vm);
+        var isBinding = World.Members.All(member => member.AgentVersion >= Readers.Today);
+        _choices[vm] = new(World.Member(host), s.Config.Vms[vm].Definition, isBinding);
     }
 
     /// <summary>A copy that a migration or a resynchronisation has made from the chosen one has no other data.</summary>
@@ -66,4 +67,9 @@ internal sealed class ChosenCopyAudit(WorldModel world) : GuaranteeAudit(world, 
         return World.Storage.Namesakes.Exists(namesake => disks.Has(namesake.Name) && !namesake.IsShared)
             || World.Storage.Replicas.Exists(replica => disks.Has(replica.Name) && !replica.Audit.AreAlike);
     }
+
+    /// <param name="Host">The host with the chosen copy.</param>
+    /// <param name="Definition">The VM's definition at that time.</param>
+    /// <param name="IsBinding">All members had today's version. Older ones keep a choice only in some cases.</param>
+    private sealed record Choice(SimMember Host, string Definition, bool IsBinding);
 }
