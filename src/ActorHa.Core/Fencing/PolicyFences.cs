@@ -16,7 +16,8 @@ internal static class PolicyFences
     {
         var isByWatchdog = IsFencedByWatchdog(s, host);
         var refusal = isByWatchdog ? PowerCommands.RefuseRequest(s, v, host) : PowerCommands.RefuseOff(s, v, host);
-        if (refusal is not null) return no.Say(host.Value, $"{host} is not fenced for {need.BringsBack[0]}: {refusal.Because}");
+        var whyNot = refusal?.Because ?? WhyNoSecondProof(s, host);
+        if (whyNot is not null) return no.Say(host.Value, $"{host} is not fenced for {need.BringsBack[0]}: {whyNot}");
 
         var rule = reason == FenceReason.Isolation ? "isolation-fence" : "storage-fence";
         var requested = FenceBrake.Requested(s, host, v.Self, reason);
@@ -33,6 +34,10 @@ internal static class PolicyFences
     /// </summary>
     public static Instant? LastRequestEnded(View v, MemberName host) =>
         v.RequestEnded.TryGetValue(host, out var ended) ? v.Learned.Of(ended, v.Now) : null;
+
+    /// <summary>Without its second proof, a fence would end the host's guests and bring none back.</summary>
+    private static string? WhyNoSecondProof(ClusterState s, MemberName host) =>
+        WatchdogRules.NeedsTwo(s, host) && WatchdogProtection.WhyNot(s, host) is { } why ? $"two proofs are required, and {why}" : null;
 
     /// <summary>Whether the host has no fence device that may be used, and its watchdog alone is a proof.</summary>
     private static bool IsFencedByWatchdog(ClusterState s, MemberName host)
