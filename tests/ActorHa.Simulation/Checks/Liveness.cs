@@ -301,7 +301,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (h.Isolation is not null && Lost.Length == 0) return $"{m.Name} is still isolated";
             if (m.Hypervisor.IsBusy) return $"the hypervisor of {m.Name} has a task";
             if (m.Machine.Processes.Find(p => !p.Guest.IsExecuting) is { } idle) return $"{idle.Vm} is {idle.Guest.State} on {m.Name}";
-            if (m.Machine.Processes.Find(p => IsCopy(m, p) || world.Audit.Responsibility.IsWronglyConfirmed(m.Machine)) is { } stray)
+            if (m.Machine.Processes.Find(p => IsSurplus(m, p) || world.Audit.Responsibility.IsWronglyConfirmed(m.Machine)) is { } stray)
                 return $"{stray.Vm} runs on {m.Name} without permission";
             foreach (var vm in s.Vms.Keys)
                 if (!s.Config.Vms.ContainsKey(vm) && s.Owns(m.Name, vm)) return $"{vm} was removed, and {m.Name} has not released it";
@@ -346,6 +346,17 @@ public sealed class Liveness(WorldModel world, Plan plan)
                     && open.Exists(h => !s.Vm(vm).GaveUpOn.Contains(h) && RuleLiveness.CouldMove(s, vm, h)))
                     return $"{vm} runs on {host}, which is in standby";
         return null;
+    }
+
+    private bool IsSurplus(SimMember m, SimProcess p) =>
+        IsCopy(m, p) && !world.Audit.Exempt(Exemption.CopyAwaitsLostHost, AwaitsLostHost(p.Vm));
+
+    /// <summary>The search for a VM without failover waits for a lost host, which is not fenced for that.</summary>
+    private bool AwaitsLostHost(VmName vm)
+    {
+        var s = world.Journal.State;
+        if (s.Config.Vms[vm].Failover || s.Vm(vm).Search is not { } search) return false;
+        return Lost.Any(host => s.Host(host.Name).IsLiving && !search.Results.ContainsKey(host.Name));
     }
 
     /// <summary>A VM that was taken out is people's own: also where they had migrated it by hand before.</summary>

@@ -137,6 +137,11 @@ public static class DirectedLimitsOfGuests
                 People.StartPastTheHook(w, A(w), Vm0);
             });
         }, 40, Monitored with { Operations = "qemu" }),
+        new("a second copy with a dead service answers the probes of a healthy guest", w => In(w, 5, () =>
+        {
+            HoldAgentDown(A(w));
+            w.Guests.Set(A(w), A(w).Machine.Spawn(Vm1, null), Sickness.DeadService);
+        }), 15, Variant.Plain.With(Vm1, vm => vm with { Health = HealthStories.Health(ProbeKind.Tcp) })),
         new("short tasks silence a guest between two scans", w =>
         {
             var isRestarted = false;

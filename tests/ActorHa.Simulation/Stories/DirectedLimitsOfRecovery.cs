@@ -83,6 +83,12 @@ public static class DirectedLimitsOfRecovery
             .With(Vm0, vm => vm with { Hosts = [SiteSize.Three.Hosts[0]], ApartFrom = [Vm1] })),
         new("a host hangs that alone has the data of its VMs", _ => { }, 5, Variant.Plain with { Operations = "proxmox" },
             w => w.Storage.Local[Vm0] = w.Storage.Local[Vm2] = A(w).Name, Fate.Hung),
+        new("a VM without failover is started elsewhere under maintenance, and its own host is lost", w =>
+        {
+            Stop(w, Vm3);
+            In(w, 3, () => w.Admin.Command(new SetMaintenance(true, null, Person)));
+            In(w, 4, () => People.StartPastTheHook(w, A(w), Vm3));
+        }, 15, Libvirt with { Change = site => site.Vms.Remove(Vm1) }, Fate: Fate.Isolated) { Core = 0 },
         new("a replicated VM fails over beside a host that has never joined", w =>
         {
             var withThird = (Zfs with { Size = SiteSize.Four, Spares = 1 }).Config();

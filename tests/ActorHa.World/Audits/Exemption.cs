@@ -66,6 +66,7 @@ public sealed class Exemption
     public static Exemption CopyMayNotBeAlone { get; } = new(Stops);
     public static Exemption Preempted { get; } = new(Stops);
     public static Exemption RestartOfStray { get; } = new(Stops);
+    public static Exemption CopyAnswersProbes { get; } = new(Stops);
     public static Exemption TaskBetweenScans { get; } = new(Stops);
     public static Exemption LostBridge { get; } = new(Stops);
     public static Exemption StalledStorage { get; } = new(Stops);
@@ -74,6 +75,7 @@ public sealed class Exemption
     public static Exemption NoMemoryReserved { get; } = new(Placement);
     public static Exemption RetryWaits { get; } = new(Placement);
     public static Exemption DataOnLostHost { get; } = new(Placement);
+    public static Exemption CopyAwaitsLostHost { get; } = new(Placement);
     public static Exemption JobToAbsentHost { get; } = new(Placement);
     public static Exemption AnotherReplica { get; } = new(Placement);
     public static Exemption StaysOnIsolatedHost { get; } = new(Placement);

@@ -75,10 +75,18 @@ internal sealed class HealthAudit(WorldModel world) : GuaranteeAudit(world, "I9"
         if (config.Action == HealthAction.Notify) Breach($"{vm} is restarted, and should only have raised an alarm");
         if (host.Machine.Processes.Find(process => process.Vm == vm) is not { Guest: { WasSick: false } guest }) return;
         if (Exempt(Exemption.RestartOfStray, s.Vm(vm).Stray?.Host == host.Name)) return;
+        if (Exempt(Exemption.CopyAnswersProbes, World.Hosts.Any(other => other != host && HasFailingCopy(other, vm)))) return;
         if (Exempt(Exemption.TaskBetweenScans, Now - guest.SilencedUnseenAt < World.Cadence.Look && !host.Hypervisor.HasTask(vm))) return;
         var hasGuestAgent = config.Probes.Values.Any(probe => probe.Kind == ProbeKind.GuestAgent);
         if (Exempt(Exemption.LostBridge, _lostBridge.ContainsKey(host.Name) && !hasGuestAgent)) return;
         if (Exempt(Exemption.StalledStorage, _lostStorage.ContainsKey(host.Name))) return;
         Breach($"{vm} is restarted on {host.Name}, and its guest never failed");
+    }
+
+    /// <summary>A second copy has the guest's address, so the probes may get its answers.</summary>
+    private bool HasFailingCopy(SimMember host, VmName vm)
+    {
+        if (host.Hypervisor.ProcessOf(vm) is not { ByHand: true } copy) return false;
+        return copy.Guest.Sickness == Sickness.DeadService || _lostStorage.ContainsKey(host.Name);
     }
 }
