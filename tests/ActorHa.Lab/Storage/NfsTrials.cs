@@ -7,7 +7,6 @@ namespace ActorHa.Lab;
 internal sealed class NfsTrials(StorageLab lab)
 {
     private const string Vm = "nfs", Image = "/srv/vms/nfs.img", FirstAddress = "192.0.2.14", SecondAddress = "192.0.2.24";
-    private const string Refusal = "is no longer the disk that it was";
 
     /// <summary>The agent reads the share now and then, so it may be busy for a moment.</summary>
     private const string Unmount = "! mountpoint -q /srv/vms || umount /srv/vms";
@@ -57,7 +56,7 @@ internal sealed class NfsTrials(StorageLab lab)
 
         var ordered = DateTimeOffset.UtcNow;
         await lab.ActorHaAsync($"vm start {Vm}");
-        await lab.AwaitAsync("a start or its refusal", async () => lab.Referee.HasWrittenSince(Vm, ordered) || await IsRefusedAsync());
+        await lab.AwaitAsync("a start or its refusal", async () => lab.Referee.HasWrittenSince(Vm, ordered) || await IsRefusedAsync(last));
         Expect(!lab.Referee.HasWrittenSince(Vm, ordered), "the guest was started on the copy");
 
         lab.Say($"neither host starts the guest ({(await lab.VmAsync(Vm)).Reason}); {last} mounts the first server again");
@@ -66,8 +65,10 @@ internal sealed class NfsTrials(StorageLab lab)
         await lab.JudgeAsync();
     }
 
-    private async Task<bool> IsRefusedAsync() =>
-        await lab.VmAsync(Vm) is { State: not VmState.Active } vm && vm.Reason.Contains(Refusal, StringComparison.Ordinal);
+    /// <summary>The VM's own reason may be the other host's, which lacks the share.</summary>
+    private async Task<bool> IsRefusedAsync(string last) =>
+        await lab.VmAsync(Vm) is { State: VmState.Waiting or VmState.Failed }
+        && (await lab.HistoryAsync()).Exists(entry => entry.Because.Contains($"{last} has other disks", StringComparison.Ordinal));
 
     private async Task StopAsync()
     {
