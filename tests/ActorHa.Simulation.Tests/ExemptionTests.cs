@@ -209,6 +209,61 @@ public sealed class ExemptionTests
         Assert.Equal(isFound, Finds("its guest never failed"));
     }
 
+    [Fact]
+    public void Force_excuses_no_later_command()
+    {
+        Boot();
+        var (host, other) = (Owner, Other);
+        _world.Inventory.Create(host, "test", new(["own"]));
+        _world.Run(10);
+        host.Command(new PowerHost(host.Name, false, true, "ann"));
+        _world.Admin.Command(new WantVm(Neighbour, false, "ann"));
+        _world.Run(10);
+        Assert.False(Assert.Single(host.Answers).Accepted);
+
+        Plant(new WatchdogDrillBegan(host.Name, State.Host(host.Name).Joined, other.Name, AgentRun, AgentRun, "ann"));
+        Assert.True(Finds("without --force"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restore_excuses_a_late_power_off_only_until_the_host_is_admitted(bool wasAdmitted)
+    {
+        Boot();
+        var host = Owner;
+        Restore();
+        var boot = State.Host(host.Name).Joined;
+        if (wasAdmitted) Plant(new HostAdmitted(host.Name, boot), new HostJoined(host.Name, boot.Next(), host.Machine.Boot, [], ""));
+        _world.Audit.PoweredOff(host.Machine, _world.Admin, "chassis");
+        Assert.Equal(wasAdmitted, Finds("without an open request"));
+    }
+
+    [Fact]
+    public void A_new_configuration_excuses_a_broken_rule_only_until_the_rule_holds()
+    {
+        Boot(vm => vm with { ApartFrom = [Neighbour] });
+        _world.Admin.Command(new ApplyConfig("text", "again", State.Config, null, "ann"));
+        _world.Run(0.1);
+        Assert.True(MayBeBroken());
+
+        _world.Admin.Command(new WantVm(new("vm2"), false, "ann"));
+        _world.Run(1);
+        Assert.False(MayBeBroken());
+
+        bool MayBeBroken() => _world.Audit.Placement.MayBeBroken([Vm, Neighbour], isSplitGroup: false);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_a_hosts_own_bad_link_excuses_its_silence(bool isOwnLink)
+    {
+        Boot();
+        _world.Network.Trouble(isOwnLink ? Owner : Other, _world.Admin, LinkTrouble.Documented);
+        Assert.Equal(isOwnLink, Wellness.WhyNot(_world, Owner) is not null);
+    }
+
     private void Boot(Func<VmConfig, VmConfig>? change = null, SiteSize? size = null)
     {
         var variant = Variant.Plain with
