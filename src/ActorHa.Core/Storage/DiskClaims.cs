@@ -34,7 +34,7 @@ public static class DiskClaims
         .FirstOrDefault();
 
     private static DiskConflict? InUse(ClusterState s, View v, VmName vm, DiskFacts facts) =>
-        s.Derived.Disks(v).Conflict(vm, new(facts.Identities.Select(disk => disk.Id)));
+        s.Derived.Disks(v).Conflict(vm, DiskIds.Of(facts.Identities));
 
     /// <summary>
     /// A guest that was running when it was added has claimed no disks, so their identities reach the journal only with its host's next
@@ -52,8 +52,8 @@ public static class DiskClaims
             var look = v.Storage.GetValueOrDefault(other);
             if (look is null && IsJustAdded(v, state)) return $"waits for the first look at the disks of {other}, which was just added";
 
-            var shared = look?.Identities.Select(disk => disk.Id).Intersect(facts.Identities.Select(disk => disk.Id));
-            if (shared?.FirstOrDefault() is { } disk) return new DiskConflict(disk, other, Host: null).Reason;
+            var shared = DiskIds.Of(look?.Identities ?? []).Names.Intersect(DiskIds.Of(facts.Identities).Names);
+            if (shared.FirstOrDefault() is { } disk) return new DiskConflict(disk, other, Host: null).Reason;
         }
         return null;
     }
