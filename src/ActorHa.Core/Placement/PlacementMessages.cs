@@ -25,11 +25,14 @@ internal static class PlacementMessages
     }
 
     public static string WhyNoRoom(
-        ClusterState s, VmConfig vm, Dictionary<MemberName, long> free, List<MemberName> willing, IEnumerable<MemberName> gaveUp)
+        ClusterState s, VmName name, Dictionary<MemberName, long> free, List<MemberName> willing, IEnumerable<MemberName> gaveUp)
     {
+        var (vm, state) = (s.Config.Vms[name], s.Vm(name));
         var room = string.Join(", ", willing.Select(h => $"{h} has {Math.Max(0, free[h])}{Unmanaged(h)}"));
         var failed = string.Join(", ", gaveUp);
         var reason = $"waits for memory: needs {vm.MemoryMb} MiB, {room}";
+        if (state.Storage is { IsAccepted: true } || state.Replication?.Chosen is not null)
+            reason += $"; an operator has chosen that host's copy (actorha vm start {name} --use-copy-on HOST chooses another)";
         return failed.Length == 0 ? reason : $"{reason}; it failed too often on {failed} (actorha vm start tries again)";
 
         string Unmanaged(MemberName host) => HostCapacity.UnmanagedMemory(s, host) is > 0 and var taken

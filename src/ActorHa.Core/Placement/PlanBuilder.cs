@@ -114,7 +114,7 @@ internal sealed class PlanBuilder(ClusterState s, IReadOnlySet<MemberName> usabl
         var andRule = rule is null ? "" : $"; it {rule}";
         if (willing.Count > 0)
         {
-            var noRoom = PlacementMessages.WhyNoRoom(s, s.Config.Vms[vm], _free, willing, candidates.Except(willing));
+            var noRoom = PlacementMessages.WhyNoRoom(s, vm, _free, willing, candidates.Except(willing));
             return new(vm, null, noRoom + andRule) { Kind = WaitKind.Memory };
         }
 

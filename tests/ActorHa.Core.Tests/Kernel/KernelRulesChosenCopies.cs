@@ -189,6 +189,19 @@ public sealed partial class KernelRules
     }
 
     [Fact]
+    public void Rule_23_a_vm_that_does_not_fit_on_the_chosen_host_names_the_choice()
+    {
+        var c = Case.TheSite().WithMemory(B, 1)
+            .And(new VmStorageRecorded(Mail, new(A, [], DiskSet.Empty)))
+            .And(new VmWanted(Mail, false, "ann"), new VmReleased(Mail, E(1), false))
+            .After(new UseCopy(Mail, B, "ann"));
+
+        var mail = Placer.Place(c.State, new HashSet<MemberName> { A, B }).Single(placed => placed.Vm == Mail);
+
+        Assert.Contains("an operator has chosen that host's copy", mail.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Rule_23_no_disks_are_chosen_on_a_host_that_would_not_start_the_vm() =>
         Case.TheSite(b => b.Vms[Mail] = b.Vms[Mail] with { Hosts = [A] })
             .And(new VmStorageRecorded(Mail, new(A, [], DiskSet.Empty)))

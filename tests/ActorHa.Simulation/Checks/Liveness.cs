@@ -389,7 +389,9 @@ public sealed class Liveness(WorldModel world, Plan plan)
     private List<MemberName> UsableHosts(ClusterState s, VmName vm, SimMember[] running)
     {
         var config = s.Config.Vms[vm];
-        var withData = running.Where(host => config.Failover && config.MayRunOn(host.Name) && DiskContents.AreNewestOn(world, vm, host));
+        var isChosen = s.Vm(vm) is { Storage.IsAccepted: true } or { Replication.Chosen: not null };
+        var mayMove = config.Failover && !isChosen;
+        var withData = running.Where(host => mayMove && config.MayRunOn(host.Name) && DiskContents.AreNewestOn(world, vm, host));
         var offered = HostCapacity.Allowed(s, vm).Where(host => running.Any(m => m.Name == host));
         return [.. offered.Union(withData.Select(host => host.Name))];
     }
