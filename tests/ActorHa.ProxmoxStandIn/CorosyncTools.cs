@@ -35,8 +35,9 @@ internal sealed class CorosyncTools(StandInNode node)
             Quorate:          {(_ring.IsQuorate ? "Yes" : "No")}
             Total votes:      {_ring.TotalVotes}
             Quorum:           {_ring.Quorum}
-                     1          1   {(hasDaemon ? flags : "")} {node.Name} (local)
             """);
+        foreach (var (index, name) in node.Nodes.Index().Where(member => !_ring.IsDown(member.Item)))
+            Console.WriteLine($"{index + 1,10}          1   {(hasDaemon ? flags : "")} {name}{(name == node.Name ? " (local)" : "")}");
         return _ring.IsQuorate ? 0 : 2;
     }
 

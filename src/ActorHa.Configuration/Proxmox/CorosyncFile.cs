@@ -7,7 +7,11 @@ namespace ActorHa.Configuration.Proxmox;
 /// <param name="Name">The node's name; its first address where it has none.</param>
 /// <param name="Line">The line where its block begins, from 1.</param>
 /// <param name="Links">The node's addresses, in the order of the file.</param>
-public sealed record CorosyncMember(string Name, int Line, IReadOnlyList<string> Links);
+public sealed record CorosyncMember(string Name, int Line, IReadOnlyList<string> Links)
+{
+    /// <summary>Its <c>nodeid</c>; null where it has none.</summary>
+    public long? Id { get; init; }
+}
 
 /// <summary>The <c>corosync.conf</c> of a Proxmox VE cluster: the cluster's name, its nodes and the sources of its votes.</summary>
 public sealed partial class CorosyncFile
@@ -70,7 +74,10 @@ public sealed partial class CorosyncFile
     private static CorosyncMember Member(int line, List<(string Key, string Value)> settings)
     {
         List<string> links = [.. settings.Where(s => Link().IsMatch(s.Key)).Select(s => s.Value)];
-        return new CorosyncMember(settings.FindLast(s => s.Key == "name").Value ?? links.FirstOrDefault() ?? "", line, links);
+        return new CorosyncMember(settings.FindLast(s => s.Key == "name").Value ?? links.FirstOrDefault() ?? "", line, links)
+        {
+            Id = long.TryParse(settings.FindLast(s => s.Key == "nodeid").Value, CultureInfo.InvariantCulture, out var id) ? id : null,
+        };
     }
 
     [GeneratedRegex(@"^\s*([a-z]+)\s*\{")]

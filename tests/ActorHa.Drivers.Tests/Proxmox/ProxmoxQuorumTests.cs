@@ -87,6 +87,31 @@ public sealed class ProxmoxQuorumTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_third_node_that_is_off_is_known_to_prevent_a_failover()
+    {
+        await using var cluster = new StandInCluster(false, "hosta", "hostb", "stranger");
+        var vm = cluster.Add("hosta");
+        var agent = cluster.Agent("hostb", [vm]);
+        agent.Know(new Dictionary<MemberName, bool> { [new("hosta")] = false, [new("hostb")] = false });
+        await LacksAfterALookAsync("");
+        cluster.CutPower("stranger");
+        await LacksAfterALookAsync("enough votes for Proxmox's quorum without hosta (offline: stranger)");
+        cluster.GivePower("stranger");
+        await LacksAfterALookAsync("");
+
+        // The vote of a host that has died already is not lost a second time.
+        cluster.CutPower("hosta");
+        await UntilAsync(() => Task.FromResult(cluster.Call("hostb", "corosync-quorumtool", "-s").Said.Contains("Nodes:            2")));
+        await LacksAfterALookAsync("");
+
+        Task LacksAfterALookAsync(string lack) => UntilAsync(async () =>
+        {
+            await agent.LookAtDeviceAsync(None);
+            return await LacksAsync(agent, vm) == lack;
+        });
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
     public async Task A_crashed_cluster_file_system_is_not_taken_for_a_host_without_a_qdevice()
     {
         await using var cluster = new StandInCluster();

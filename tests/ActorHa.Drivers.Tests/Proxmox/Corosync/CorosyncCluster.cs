@@ -58,6 +58,19 @@ internal sealed class CorosyncCluster : IAsyncDisposable
         return agent;
     }
 
+    /// <summary>Before any boot: adds the node oak, which is no host of ActorHa, and gives elm the VM 101.</summary>
+    /// <param name="hasDevice">Whether the QDevice stays. With three nodes Proxmox VE gives it the algorithm lms, and two votes.</param>
+    public void AddThirdNode(bool hasDevice)
+    {
+        const string Oak = "  node {\n    name: oak\n    nodeid: 3\n    quorum_votes: 1\n    ring0_addr: 192.0.2.14\n  }\n";
+        var text = File.ReadAllText(At("corosync.conf")).Replace("}\nquorum {", $"{Oak}}}\nquorum {{", StringComparison.Ordinal);
+        var withDevice = text.Replace("    votes: 1\n", "", StringComparison.Ordinal).Replace("ffsplit", "lms", StringComparison.Ordinal);
+        var withoutDevice = text[..text.IndexOf("  device {", StringComparison.Ordinal)] + "}\n";
+        File.WriteAllText(At("corosync.conf"), hasDevice ? withDevice : withoutDevice);
+        File.WriteAllText(At(".vmlist"), """{"ids": {"101": {"node": "elm", "type": "qemu"}}}""");
+        File.WriteAllText(At("nodes/elm/qemu-server/101.conf"), "kvm: 0\n");
+    }
+
     public async Task BootAsync(string name)
     {
         var start = Command(name, "boot");

@@ -95,6 +95,36 @@ public sealed class RealCorosyncTests
         await cluster.UntilAsync("elm", AllVotes);
     }
 
+    [NeedsTheory(CorosyncCluster.Programs, root: true)]
+    [InlineData(false, "Total votes: 3", "enough votes for Proxmox's quorum without elm (offline: oak)", NotQuorate)]
+    [InlineData(true, "Total votes: 5", "", Quorate)]
+    public async Task With_a_third_node_off_the_forecast_says_what_corosync_does_when_a_host_dies(
+        bool hasDevice, string allVotes, string lack, string afterwards)
+    {
+        await using var cluster = new CorosyncCluster();
+        cluster.AddThirdNode(hasDevice);
+        await cluster.BootAsync("witness");
+        if (hasDevice) cluster.Run("witness", "qnetd");
+        foreach (var node in (string[])["ash", "elm", "oak"]) await cluster.BootAsync(node);
+        await cluster.UntilAsync("ash", allVotes);
+        var agent = cluster.NewAgent();
+        agent.Know(new Dictionary<MemberName, bool> { [new("ash")] = false, [new("elm")] = false });
+        await LacksAsync("");
+
+        cluster.CutPower("oak");
+        await cluster.UntilAsync("ash", "Nodes: 2");
+        await LacksAsync(lack);
+        cluster.CutPower("elm");
+        await cluster.UntilAsync("ash", "Nodes: 1");
+        await cluster.UntilAsync("ash", afterwards);
+
+        Task LacksAsync(string expected) => ProxmoxCalls.UntilAsync(async () =>
+        {
+            await agent.LookAtDeviceAsync(None);
+            return await ProxmoxCalls.LacksAsync(agent, (new("mail"), "101")) == expected;
+        });
+    }
+
     /// <summary>The QDevice's server does not run yet.</summary>
     private static async Task BootAshAsync(CorosyncCluster cluster)
     {

@@ -1,6 +1,7 @@
 #!/bin/bash
 # machine.sh FOLDER NAME COMMAND…: a machine of a real corosync cluster, in namespaces that have no link to this machine's network.
-#   NAME is witness (192.0.2.13, which also is the switch), ash (.11) or elm (.12). FOLDER has corosync.conf, and takes the logs.
+#   NAME is witness (192.0.2.13, which also is the switch), ash (.11), elm (.12) or oak (.14).
+#   FOLDER has corosync.conf, and takes the logs.
 #   boot        runs the machine until the standard input is closed, which ends all its processes at once
 #   qnetd       starts the QDevice's server
 #   systemctl   "restart" restarts corosync-qdevice; anything else does nothing
@@ -36,7 +37,7 @@ case $1 in
       number=13
     else
       switch=/proc/$(cat "$folder/witness.pid")/ns/net port=port$pid
-      number=$([ "$name" = ash ] && echo 11 || echo 12)
+      case $name in ash) number=11 ;; elm) number=12 ;; *) number=14 ;; esac
       ip link add lan type veth peer name "$port" netns "$switch"
       nsenter --net="$switch" ip link set "$port" master lan up
     fi

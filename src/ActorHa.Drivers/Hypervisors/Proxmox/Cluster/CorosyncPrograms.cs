@@ -12,7 +12,11 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="DeviceVotesHere">The QDevice casts its vote for this node.</param>
 /// <param name="IsLowered">The QDevice's vote is set to zero.</param>
 /// <param name="Server">The QDevice's server; null = none is named.</param>
-internal sealed record CorosyncStatus(int Nodes, bool IsQuorate, int SpareVotes, bool DeviceVotesHere, bool IsLowered, DnsEndPoint? Server);
+internal sealed record CorosyncStatus(int Nodes, bool IsQuorate, int SpareVotes, bool DeviceVotesHere, bool IsLowered, DnsEndPoint? Server)
+{
+    /// <summary>The votes of each node in the membership, by its <c>nodeid</c>.</summary>
+    internal required IReadOnlyDictionary<long, int> Votes { get; init; }
+}
 
 /// <summary>
 /// Reads and changes the running corosync, never its files. Exit codes are ignored: the tools exit with 0 after changing nothing, and with
@@ -39,7 +43,10 @@ internal sealed class CorosyncPrograms(ProxmoxOptions options)
             SpareVotes: Number("Total", "votes:") - Number("Quorum:"),
             DeviceVotesHere: rows.Exists(row => row is [_, _, "A,V,NMW" or "A,V,MW", .., "(local)"]),
             IsLowered: Key(VotesKey) == "0",
-            Server: Key("quorum.device.net.host") is { } host ? new DnsEndPoint(host, port) : null);
+            Server: Key("quorum.device.net.host") is { } host ? new DnsEndPoint(host, port) : null)
+        {
+            Votes = VotesIn(rows),
+        };
 
         string? Key(string name) => Rows(keys).Find(row => row is [var key, _, "=", _] && key == name)?[3];
 
@@ -67,6 +74,15 @@ internal sealed class CorosyncPrograms(ProxmoxOptions options)
 
     /// <summary>Runs <c>pvecm</c>, and returns what it has printed.</summary>
     internal string Pvecm(params string[] words) => Run(options.Pvecm, words);
+
+    /// <summary>The rows of the membership begin with a node's ID and its votes.</summary>
+    private static Dictionary<long, int> VotesIn(List<string[]> rows)
+    {
+        var votes = new Dictionary<long, int>();
+        foreach (var row in rows.Where(row => row.Length > 2))
+            if (long.TryParse(row[0], CultureInfo.InvariantCulture, out var id) && int.TryParse(row[1], out var count)) votes[id] = count;
+        return votes;
+    }
 
     private static List<string[]> Rows(string text) =>
         [.. text.Split('\n').Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))];

@@ -45,7 +45,7 @@ internal sealed class ProxmoxQuorumControl(
     /// <param name="home">The node that has the VM, and whose vote a failover would lack.</param>
     internal string? Lack(MemberName home)
     {
-        if (HasQuorum()) return NeedsDeviceWithout(home) ? "a QDevice that votes (pvecm status)" : null;
+        if (HasQuorum()) return LackWithout(home);
         if (IsCorosyncDown()) return "a running corosync (systemctl status corosync)";
         return MayRunAlone() ? null : "quorum in Proxmox (pvecm status)";
     }
@@ -85,8 +85,11 @@ internal sealed class ProxmoxQuorumControl(
     /// <summary>See <see cref="Ports.IHasQuorumDevice.LookAtDeviceAsync"/>.</summary>
     internal (DeviceVote Vote, bool IsMissing) LookAtDevice()
     {
-        if (files.IsKnownAbsent || files.Corosync().DeviceVotes == 0) return (DeviceVote.NeverLowered, false);
-        var status = device.Look();
+        if (files.IsKnownAbsent) return (DeviceVote.NeverLowered, false);
+        var corosync = files.Corosync();
+        // The reading also serves LackWithout. Two nodes without a QDevice need none, because a proof replaces the other's vote.
+        var status = corosync.DeviceVotes > 0 || corosync.Nodes.Count > 2 ? device.Look() : null;
+        if (corosync.DeviceVotes == 0) return (DeviceVote.NeverLowered, false);
         var vote = status switch
         {
             { IsLowered: true } => DeviceVote.Lowered,
@@ -122,12 +125,20 @@ internal sealed class ProxmoxQuorumControl(
     /// <summary>A member without ActorHa's quorum could not tell the others, and would not learn that a host has returned.</summary>
     private bool MayLowerVote() => hosts.IsCurrent && MayRunAlone();
 
-    /// <summary>Whether that node's death would cost the quorum for lack of the QDevice, and leave a node that is not proven off.</summary>
-    private bool NeedsDeviceWithout(MemberName home)
+    /// <summary>What is missing if that node's death would cost the quorum, and leave a node that is not proven off.</summary>
+    private string? LackWithout(MemberName home)
     {
-        if (home == self || hosts.IsProvenOff(home)) return false;
-        if (device.Newest is not { DeviceVotesHere: false, SpareVotes: 0 } || files.Corosync().DeviceVotes == 0) return false;
-        return OtherNodes()?.TrueForAll(node => node == home || hosts.IsProvenOff(node)) != true;
+        if (home == self || hosts.IsProvenOff(home)) return null;
+        if (device.Newest is not { } status) return null;
+        var corosync = files.Corosync();
+        var votes = corosync.Nodes.ToLookup(node => files.MemberOf(node.Name), node => status.Votes.GetValueOrDefault(node.Id ?? -1));
+        var lost = votes[home].Sum();
+        if (lost == 0 || lost <= status.SpareVotes) return null;
+        if (OtherNodes()?.TrueForAll(node => node == home || hosts.IsProvenOff(node)) == true) return null;
+        if (corosync.DeviceVotes > 0 && !status.DeviceVotesHere) return "a QDevice that votes (pvecm status)";
+        var offline = votes.Where(node => node.Sum() == 0).Select(node => node.Key).ToList();
+        var cause = offline.Count > 0 ? $"offline: {string.Join(", ", offline)}" : "pvecm status";
+        return $"enough votes for Proxmox's quorum without {home} ({cause})";
     }
 
     private string NoQuorum => $"Proxmox starts nothing on {self}: it has no quorum";
