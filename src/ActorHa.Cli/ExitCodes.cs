@@ -44,7 +44,7 @@ public static class ExitCodes
              protect: a host's hook has not become active
              fence probe: a plug is not ready
              cluster recover: a guest has not started
-             unprotect: a host has not finished giving its VMs back
+             unprotect: a guest or a template has not been given back
              watchdog: the change takes effect after a reboot
              doctor: there is a finding
         """;

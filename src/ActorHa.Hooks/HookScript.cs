@@ -89,7 +89,8 @@ public static class HookScript
 
     private static string? LineOfList(string text) => text.Split('\n').FirstOrDefault(l => l.StartsWith(List, StringComparison.Ordinal));
 
-    private static string Quoted(string text) => $"'{text.Replace("'", "'\\''")}'";
+    /// <summary>A text as one word of the shell.</summary>
+    internal static string Quoted(string text) => $"'{text.Replace("'", "'\\''")}'";
 
     private static string ReadBody()
     {

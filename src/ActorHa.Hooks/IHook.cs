@@ -25,6 +25,21 @@ public interface IHook
     /// <param name="list">Where the list of managed VMs lies.</param>
     HookReport Finish(string list);
 
+    /// <summary>Whether a VM on any host calls the hook already, which shows that every host has had it.</summary>
+    bool IsInUse() => false;
+
+    /// <summary>Whether VMs that call this host's hook find it on another host too.</summary>
+    /// <param name="storage">That host's <see cref="HookState.Storage"/>; null if it runs a version before 0.7.0.</param>
+    bool IsSameAs(string? storage) => true;
+
+    /// <summary>
+    /// Installs the hook on the host's own storage, if an earlier version has put it elsewhere. The old file stays. Call it only when all
+    /// hosts run 0.7.0, because an older one would point its VMs back.
+    /// </summary>
+    void MoveToLocalStorage(HookSettings settings)
+    {
+    }
+
     /// <summary>Restores the state before the installation. This needs neither the agent nor quorum.</summary>
     HookReport Off();
 
@@ -51,6 +66,9 @@ public sealed record HookState(string Driver, bool IsInstalled, bool IsOn, int V
 {
     /// <summary>Whether VMs were added or released, so that <see cref="IHook.Finish"/> has work to do.</summary>
     public bool IsToFinish { get; init; }
+
+    /// <summary>The storage of Proxmox VE that has the hook, or that would get it; null for other hypervisors.</summary>
+    public string? Storage { get; init; }
 
     /// <summary>An operator has turned it off, so the agent does not install it.</summary>
     public bool IsDeclined { get; init; }

@@ -2,6 +2,9 @@ using ActorHa.Configuration.Proxmox;
 
 namespace ActorHa.Hooks;
 
+/// <summary>A guest on any node, with its current settings.</summary>
+internal sealed record ProxmoxGuest(string Node, ProxmoxGuestKind Kind, string Id, Dictionary<string, string> Settings);
+
 /// <summary>The guests' configuration files, as far as the hook's installation reads them.</summary>
 /// <param name="cluster">Proxmox VE's cluster file system.</param>
 internal sealed class ProxmoxGuests(string cluster)
@@ -17,6 +20,15 @@ internal sealed class ProxmoxGuests(string cluster)
         .Select(file => Path.GetFileNameWithoutExtension(file))
         .Order(StringComparer.Ordinal);
 
+    /// <summary>The guests of all nodes, also of those that are no hosts. Each file is read when its turn comes.</summary>
+    public IEnumerable<ProxmoxGuest> OfAllNodes() =>
+        from node in Nodes()
+        from kind in ProxmoxGuestKind.All
+        let folder = Path.Combine(node, kind.Folder)
+        where Directory.Exists(folder)
+        from file in Directory.GetFiles(folder, "*.conf").Order(StringComparer.Ordinal)
+        select new ProxmoxGuest(Path.GetFileName(node), kind, Path.GetFileNameWithoutExtension(file), Read(file));
+
     /// <summary>The kind of a guest of this node.</summary>
     public ProxmoxGuestKind KindOf(string id) =>
         File.Exists(FileOf(cluster, ProxmoxGuestKind.Container, id)) ? ProxmoxGuestKind.Container : ProxmoxGuestKind.Vm;
@@ -27,9 +39,7 @@ internal sealed class ProxmoxGuests(string cluster)
     /// <summary>The current settings of a guest; empty if no node has it.</summary>
     public Dictionary<string, string> OnAnyNode(string id)
     {
-        var folder = Path.Combine(cluster, "nodes");
-        string[] nodes = [cluster, .. Directory.Exists(folder) ? Directory.GetDirectories(folder) : []];
-        var files = nodes.SelectMany(node => ProxmoxGuestKind.All.Select(kind => FileOf(node, kind, id)));
+        var files = Nodes().Prepend(cluster).SelectMany(node => ProxmoxGuestKind.All.Select(kind => FileOf(node, kind, id)));
         return files.FirstOrDefault(File.Exists) is { } file ? Read(file) : [];
     }
 
@@ -43,6 +53,12 @@ internal sealed class ProxmoxGuests(string cluster)
         if (!settings.ContainsKey("rootfs")) return settings.GetValueOrDefault("meta");
         var copied = settings.Where(setting => !NotCloned.Contains(setting.Key.TrimEnd([.. "0123456789"])));
         return string.Join('\n', copied.OrderBy(setting => setting.Key, StringComparer.Ordinal));
+    }
+
+    private IEnumerable<string> Nodes()
+    {
+        var folder = Path.Combine(cluster, "nodes");
+        return Directory.Exists(folder) ? Directory.GetDirectories(folder).Order(StringComparer.Ordinal) : [];
     }
 
     private static string FileOf(string node, ProxmoxGuestKind kind, string id) => Path.Combine(node, kind.Folder, $"{id}.conf");

@@ -1,4 +1,5 @@
 using ActorHa.Configuration.Proxmox;
+using static ActorHa.Hooks.ProxmoxHookPlaces;
 
 namespace ActorHa.Hooks;
 
@@ -8,8 +9,6 @@ namespace ActorHa.Hooks;
 /// </summary>
 public sealed class ProxmoxHook(LocalMachine host) : IHook
 {
-    private const string Name = "actorha-hook";
-
     /// <summary>A file among the notes. It says that every guest to which ActorHa has given its script has a note.</summary>
     private const string AllNoted = "all-noted";
 
@@ -17,6 +16,8 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     private readonly string _cluster = host.At("/etc/pve");
     private readonly ProxmoxGuests _guests = new(host.At("/etc/pve"));
     private readonly string _earlier = host.At("/etc/pve/actorha/hookscripts");
+
+    private ProxmoxHookPlaces Places => new(host, _guests);
 
     /// <inheritdoc/>
     public string Driver => "proxmox";
@@ -27,10 +28,31 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     /// <inheritdoc/>
     public HookState Look(string? list)
     {
-        var place = Place();
-        var text = place is null ? null : HookFileAccess.Read(FileOn(place));
+        var place = Places.Present();
+        return Look(list, place) with { Storage = place.Id };
+    }
+
+    /// <inheritdoc/>
+    public bool IsInUse() => Places.IsNamedByAGuest(Places.Present());
+
+    /// <inheritdoc/>
+    public bool IsSameAs(string? storage)
+    {
+        var place = Places.Present();
+        return storage is null ? IsPlaceOfOlderVersions(place) : storage == place.Id;
+    }
+
+    /// <inheritdoc/>
+    public void MoveToLocalStorage(HookSettings settings)
+    {
+        var file = FileOn(Places.Storages()[LocalId]);
+        if (!File.Exists(file)) Write(file, settings);
+    }
+
+    private HookState Look(string? list, ProxmoxStorage place)
+    {
+        var text = HookFileAccess.Read(FileOn(place));
         var vms = ManagedVmList.Count(list ?? HookScript.ListOf(text), Driver);
-        if (place is null) return new HookState(Driver, false, false, vms, "no hook") { Obstacle = NoPlace() };
         if (text is null) return new HookState(Driver, false, false, vms, "no hook");
         if (HookScriptCheck.WhyNot(FileOn(place), text, list) is { } why) return new HookState(Driver, true, false, vms, why);
         var used = HookScript.ListOf(text)!;
@@ -45,7 +67,7 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     /// <inheritdoc/>
     public HookReport On(HookSettings settings, IReadOnlyList<string> without)
     {
-        if (Place() is not { } place) return new HookReport([], [NoPlace()]);
+        var place = Places.Present();
         var file = FileOn(place);
         if (HookFileAccess.Read(file) is { } there && !HookScript.IsOurs(there))
             return new HookReport([], [$"{file} is not ActorHa's hook: rename it"]);
@@ -69,8 +91,9 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     {
         var done = new List<string>();
         var trouble = new List<string>();
+        var place = Places.Present();
         // A hook that was disabled is not added to further VMs.
-        if (Place() is not { } place || HookScript.ListOf(HookFileAccess.Read(FileOn(place))) != list) return new HookReport([], []);
+        if (HookScript.ListOf(HookFileAccess.Read(FileOn(place))) != list) return new HookReport([], []);
         if (AreNotesIncomplete(list) && CompleteNotes(list) is { } failure)
             return new HookReport([], [$"the guests' own hookscripts cannot be noted: {failure}"]);
         var (come, left) = Changed(list, place);
@@ -96,7 +119,7 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     {
         var done = new List<string>();
         var trouble = new List<string>();
-        foreach (var place in Storages().Where(s => HookFileAccess.Read(FileOn(s)) is { } text && HookScript.IsOurs(text)))
+        foreach (var place in Places.Storages().Values.Where(s => HookFileAccess.Read(FileOn(s)) is { } text && HookScript.IsOurs(text)))
         {
             // The script is disabled first, because that needs no quorum.
             var file = FileOn(place);
@@ -118,8 +141,8 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     /// <summary>A script that allows every start counts as installed, so the agent leaves it as it is.</summary>
     public void Decline()
     {
-        if (Place() is not { } place || File.Exists(FileOn(place))) return;
-        Write(FileOn(place), new HookSettings(Driver, "", "", "", []));
+        var file = FileOn(Places.Present());
+        if (!File.Exists(file)) Write(file, new HookSettings(Driver, "", "", "", []));
     }
 
     private void Write(string file, HookSettings settings)
@@ -173,7 +196,7 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     /// <summary>Notes a guest's own script, or that it has none; null, or why not.</summary>
     private string? Note(string vm, string? script)
     {
-        var path = script is null ? "" : PathOf(script);
+        var path = script is null ? "" : Places.PathOf(script);
         if (path is null) return $"its hookscript {script} is on an unknown storage";
         var identity = IdentityOf(vm) is { } known ? $"{known}\n" : "";
         return WriteNote(vm, $"{script}\n{path}\n{identity}");
@@ -225,37 +248,7 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
         }
     }
 
-    private IReadOnlyList<ProxmoxStorage> Storages() =>
-        ProxmoxStorage.Read(HookFileAccess.Read(Path.Combine(_cluster, "storage.cfg")) ?? "");
-
-    /// <summary>
-    /// The storage for the script. Local storage is preferred, because network storage may be unavailable when a VM must start.
-    /// </summary>
-    private ProxmoxStorage? Place()
-    {
-        var all = Storages().Where(s => s.Contents.Contains("snippets") && s.Nodes.Count == 0 && !s.IsDisabled).ToList();
-        return all.Find(s => File.Exists(FileOn(s))) ?? all.OrderBy(s => s.IsShared).ThenBy(s => s.Id != "local").FirstOrDefault();
-    }
-
-    private string NoPlace()
-    {
-        var local = Storages().FirstOrDefault(s => s.Id == "local");
-        var contents = string.Join(',', [.. local?.Contents ?? ["iso", "vztmpl", "backup"], "snippets"]);
-        return $"no storage on all hosts allows snippets: run pvesm set local --content {contents}";
-    }
-
-    private string FileOn(ProxmoxStorage place) => host.At(Path.Combine(place.FolderOf("snippets"), Name));
-
-    private static string VolumeOn(ProxmoxStorage place) => $"{place.Id}:snippets/{Name}";
-
-    private static bool IsOurs(string volume) => volume.EndsWith($":snippets/{Name}", StringComparison.Ordinal);
-
-    private string? PathOf(string volume)
-    {
-        const string kind = "snippets/";
-        if (volume.Split(':', 2) is not [var id, var name] || !name.StartsWith(kind, StringComparison.Ordinal)) return null;
-        return Storages().FirstOrDefault(s => s.Id == id)?.FileOf(name) is { } file ? host.At(file) : null;
-    }
+    private string FileOn(ProxmoxStorage place) => Places.FileOn(place);
 
     /// <summary>Managed VMs of this host that do not name our script, and others that do.</summary>
     private (List<string> Come, List<string> Left) Changed(string list, ProxmoxStorage place)
@@ -264,8 +257,10 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
         var listed = new ManagedVmList(list);
         if (!listed.Exists) return ([], []);
         var managed = listed.Ids(Driver).ToHashSet();
-        var naming = _guests.Here().ToLookup(vm => ScriptOf(vm) == VolumeOn(place));
-        return ([.. naming[false].Where(IsManaged)], [.. naming[true].Where(vm => !managed.Contains(vm))]);
+        var scripts = _guests.Here().Select(vm => (Id: vm, Script: ScriptOf(vm))).ToList();
+        var come = scripts.Where(vm => vm.Script != VolumeOn(place) && IsManaged(vm.Id));
+        var left = scripts.Where(vm => IsOurs(vm.Script) && !managed.Contains(vm.Id));
+        return ([.. come.Select(vm => vm.Id)], [.. left.Select(vm => vm.Id)]);
 
         bool IsManaged(string vm) => managed.Contains(vm) && !ProxmoxGuestIdentity.Differ(listed.IdentityOf(Driver, vm), IdentityOf(vm));
     }

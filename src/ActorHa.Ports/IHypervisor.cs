@@ -31,6 +31,13 @@ public interface IHypervisor : IAsyncDisposable
     /// </summary>
     Task<string> LacksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) => Task.FromResult("");
 
+    /// <summary>
+    /// Names what this host lacked when it last refused to start the VM for its own hardware or version, in the hypervisor's words. Empty
+    /// if it has not, or if the host has booted, its hypervisor or the VM's definition has changed, or a start has succeeded since. It
+    /// reads what <see cref="LacksAsync"/> reads, so call it only after that has answered.
+    /// </summary>
+    string RefusedStart(VmName vm, VmDefinition definition) => "";
+
     /// <summary>Ends of processes and events of guests, as they are noticed (pidfd, QMP), also for found processes.</summary>
     ChannelReader<VmNotice> Notices { get; }
 }

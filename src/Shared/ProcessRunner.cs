@@ -24,6 +24,9 @@ internal sealed class ProcessRunner(TimeSpan timeout)
 
     public int MaxErrorBytes { get; init; } = int.MaxValue;
 
+    /// <summary>What <see cref="Run"/> writes to a redirected standard input. It must fit into a pipe.</summary>
+    public string Input { get; init; } = "";
+
     /// <summary>Whether a timeout also kills the program's descendants.</summary>
     public bool KillsProcessTree { get; init; }
 
@@ -58,13 +61,13 @@ internal sealed class ProcessRunner(TimeSpan timeout)
         return kept.ToArray();
     }
 
-    /// <summary>Blocks until the program has ended. The standard output is always collected, and a redirected input is empty.</summary>
+    /// <summary>Blocks until the program has ended. The standard output is always collected.</summary>
     /// <exception cref="Win32Exception">The program cannot be started.</exception>
     public ProcessOutcome Run(ProcessStartInfo start, CancellationToken cancel = default)
     {
         start.RedirectStandardOutput = true;
         using var process = Process.Start(start)!;
-        if (start.RedirectStandardInput) process.StandardInput.Close();
+        if (start.RedirectStandardInput) WriteInput(process.StandardInput);
         var output = ReadAsync(process.StandardOutput.BaseStream, MaxOutputBytes, CancellationToken.None);
         var errorStream = start.RedirectStandardError ? process.StandardError.BaseStream : Stream.Null;
         var errors = ReadAsync(errorStream, MaxErrorBytes, CancellationToken.None);
@@ -72,6 +75,18 @@ internal sealed class ProcessRunner(TimeSpan timeout)
         if (EndsInTime(WaitsForOutput ? Task.WhenAll(exit, output, errors) : exit, cancel)) return new(process.ExitCode, output, errors);
         process.Kill(KillsProcessTree);
         return new(null, output, errors);
+    }
+
+    private void WriteInput(StreamWriter input)
+    {
+        try
+        {
+            using (input) input.Write(Input);
+        }
+        catch (IOException)
+        {
+            // The program has ended without reading its input, and its exit code says why.
+        }
     }
 
     private bool EndsInTime(Task run, CancellationToken cancel)

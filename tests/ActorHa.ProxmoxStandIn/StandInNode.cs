@@ -87,7 +87,7 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
 
     /// <summary>
     /// Writes the node's description, and its programs <c>qm</c>, <c>vzdump</c>, <c>qmrestore</c>, <c>api</c>, <c>pvecm</c>,
-    /// <c>pct</c>, <c>pvesr</c>, <c>ha-manager</c> and <c>node</c> (which must run for as long as the node does) into a folder.
+    /// <c>pct</c>, <c>pvesr</c>, <c>ha-manager</c>, <c>kvm</c> and <c>node</c> (which must run as long as the node) into a folder.
     /// </summary>
     /// <param name="folder">Takes them.</param>
     public void Install(string folder)
@@ -106,8 +106,15 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
         ];
         var call = $"#!/bin/sh\nexec '{Programs.DotNet}' '{Programs.Self}' '{description}'";
         foreach (var program in programs) Programs.Write(Path.Combine(folder, program), $"{call} {program} \"$@\"\n");
+        Programs.Write(Path.Combine(folder, "kvm"), Machines.Hardware.KvmScript(this));
         ContainerPrograms.Install(this, folder);
     }
+
+    /// <summary>The file that lists its processors, as in <c>0-3</c>. A node without that file has enough.</summary>
+    public string OnlineProcessors { get; init; } = "/sys/devices/system/cpu/online";
+
+    /// <summary>While this file exists, the node has no KVM. Otherwise QEMU's emulation stands in for it.</summary>
+    public string KvmMissing => Path.Combine(Ring, $"no-kvm.{Name}");
 
     /// <summary>While this file exists, the node's corosync is stopped.</summary>
     public string CorosyncStopped => Path.Combine(Ring, $"stopped.{Name}");

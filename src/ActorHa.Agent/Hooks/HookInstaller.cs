@@ -59,7 +59,7 @@ public sealed class HookInstaller(
             {
                 if (IsToInstall(hook)) Log(Install(hook));
                 if (!hook.Look(list).IsToFinish) continue;
-                if (await IsEverywhereAsync(hook.Driver)) Log(hook.Finish(list));
+                if (await IsEverywhereAsync(hook)) Log(hook.Finish(list));
                 else _waitsForOthers = true;
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -110,11 +110,15 @@ public sealed class HookInstaller(
         _loggedProblem = trouble;
     }
 
-    private async Task<bool> IsEverywhereAsync(string driver)
+    private async Task<bool> IsEverywhereAsync(IHook hook)
     {
-        var reports = (await ask()).Members.ToDictionary(m => m.Name, m => m.Word?.Hooks);
+        // A host that is away cannot answer, and a new VM must not stay unguarded until it returns.
+        if (hook.IsInUse()) return hosts().Any();
+        var reports = (await ask()).Members.ToDictionary(m => m.Name, m => m.Word?.Hooks?.Of(hook.Driver));
         var all = hosts().ToList();
-        return all.Count > 0 && all.TrueForAll(h => reports.GetValueOrDefault(h.Value)?.IsInstalled(driver) == true);
+        return all.Count > 0 && all.TrueForAll(host => HasIt(reports.GetValueOrDefault(host.Value)));
+
+        bool HasIt(HookDto? there) => there is { Installed: true } && hook.IsSameAs(there.Storage);
     }
 }
 

@@ -152,6 +152,7 @@ public sealed class ManagedListWriter(
                 {
                     Obstacle = state.Obstacle,
                     Due = IsDue(state),
+                    Storage = state.Storage,
                 });
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)

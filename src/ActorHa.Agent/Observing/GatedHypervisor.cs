@@ -149,6 +149,9 @@ public sealed class GatedHypervisor
         _inner.LacksAsync(vm, definition, cancel);
 
     /// <inheritdoc/>
+    public string RefusedStart(VmName vm, VmDefinition definition) => _inner.RefusedStart(vm, definition);
+
+    /// <inheritdoc/>
     public Task<ProbeAnswer> PingGuestAgentAsync(VmName vm, TimeSpan timeout, CancellationToken cancel) =>
         _checks?.PingGuestAgentAsync(vm, timeout, cancel) ?? CannotCheck;
 

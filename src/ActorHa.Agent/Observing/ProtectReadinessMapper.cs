@@ -69,7 +69,7 @@ public static class ProtectReadinessMapper
         var has = hooks is null ? "may have no" : "has no";
         foreach (var driver in drivers.Where(driver => hooks?.IsInstalled(driver) != true))
         {
-            var hook = hooks?.Hypervisors.FirstOrDefault(one => one.Driver == driver);
+            var hook = hooks?.Of(driver);
             var obstacle = hook?.Obstacle;
             if (hook?.Due == true || (hooks?.Planned == driver && obstacle is null)) continue;
             var fix = hooks?.Planned == driver ? obstacle : $"run actorha hook on (on {host})";

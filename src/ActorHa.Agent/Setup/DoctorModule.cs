@@ -52,7 +52,8 @@ public static class DoctorModule
             var storage = Delays(state, self).Concat(DiskWarnings.OfStoppedVms(state, view));
             var grown = MemoryChecks.GrownVms(state.Config, view.Described.Values);
             cluster.LocalStatus.Bridges = GuestBridges.Of(machine);
-            findings = [.. storage, .. grown, .. DeviceWarnings(view), .. Trust(agent, state), .. MachineChecks.Run(machine)];
+            var guests = storage.Concat(grown).Concat(StrandedGuests.Of(state, view));
+            findings = [.. guests, .. DeviceWarnings(view), .. Trust(agent, state), .. MachineChecks.Run(machine)];
         }
     }
 

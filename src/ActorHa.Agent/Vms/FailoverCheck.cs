@@ -10,7 +10,8 @@ namespace ActorHa.Agent.Vms;
 
 /// <summary>
 /// Checks whether this host has what the VMs need that it might have to take over, while their hosts are well. A failover is tried
-/// whatever it has found, but no policy fences a host for a VM that could not start here.
+/// whatever it has found, but no policy fences a host for a VM that could not start here. A start that was refused here counts for the
+/// alarm and the forecast too, but prevents no fence.
 /// </summary>
 /// <param name="self">This host.</param>
 /// <param name="hypervisor">Knows what a definition needs.</param>
@@ -68,9 +69,11 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
             if (before is { Missing: "" } && before.Definition == definition && disk is null && !repeated.Contains(vm)) continue;
             var missing = await VmPrerequisiteMonitor.LacksAsync(hypervisor, vm, definition, cancel);
             if (missing.Length == 0) missing = disk ?? "";
+            var refused = missing.Length == 0 ? hypervisor.RefusedStart(vm, definition) : "";
+            if (refused.Length > 0) missing = refused;
             // A lack must be seen twice in a row, because a backup may delete its overlay just before the journal records that.
             var isConfirmed = missing.Length > 0 && before is { Missing.Length: > 0 };
-            _results[vm] = new Result(definition, missing, isConfirmed, time.GetTimestamp());
+            _results[vm] = new Result(definition, missing, isConfirmed, time.GetTimestamp()) { IsRefusedStart = refused.Length > 0 };
             if (isConfirmed || before is { IsConfirmed: true }) Publish();
         }
     }
@@ -103,7 +106,7 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
         _alarms = alarms;
         var named = lacks.SelectMany(vms => vms.Select(vm => (vm.Value, PlainText.Short(vms.Key, MaxLack)))).Take(MaxLacks);
         Lacks = lacks.Count == 0 ? null : named.ToDictionary();
-        Tell(new(_results.ToImmutableSortedDictionary(vm => vm.Key, vm => vm.Value.IsConfirmed ? PlainText.Short(vm.Value.Missing) : "")));
+        Tell(new(_results.ToImmutableSortedDictionary(vm => vm.Key, vm => vm.Value.ForRules)));
     }
 
     private static string Names(IEnumerable<VmName> vms)
@@ -113,5 +116,12 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
         return string.Join(", ", all.Take(most)) + (all.Count > most ? $" and {all.Count - most} more" : "");
     }
 
-    private sealed record Result(VmDefinition Definition, string Missing, bool IsConfirmed, long At);
+    private sealed record Result(VmDefinition Definition, string Missing, bool IsConfirmed, long At)
+    {
+        /// <summary>The lack is known only from a start that this host has refused.</summary>
+        public bool IsRefusedStart { get; init; }
+
+        /// <summary>The lack as the decision loop gets it.</summary>
+        public string ForRules => IsConfirmed && !IsRefusedStart ? PlainText.Short(Missing) : "";
+    }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using ActorHa.Cli.Views;
+using ActorHa.Hooks;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Commands;
@@ -71,15 +72,27 @@ internal static class ObserveCommands
         while (true)
         {
             var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
-            if (status.GivingBack is [])
-            {
-                await SayAsync(call, ["every host has given its VMs back and disarmed its watchdog; the cluster is in observe mode"]);
-                return ExitCodes.Ok;
-            }
+            if (status.GivingBack is []) return await FinishedAsync(call, status);
             if (call.Terminal.Clock.GetElapsedTime(began) > GiveBackWithin || AreAllDown(status))
                 return await UnfinishedAsync(call, status);
             await Task.Delay(Pause, call.Terminal.Clock, call.Cancel);
         }
+    }
+
+    /// <summary>The hosts have done their part. Proxmox VE's files show what none of them could give back.</summary>
+    private static async Task<int> FinishedAsync(CommandContext call, StatusDto status)
+    {
+        if (new ProxmoxLeftovers(call.Terminal.Host).Find() is [_, ..] left)
+        {
+            await call.Terminal.Error.WriteLineAsync("actorha: the cluster is in observe mode, but not every guest was given back:");
+            foreach (var guest in left) await call.Terminal.Error.WriteLineAsync(Terminal.Plain($"  {guest}"));
+            return ExitCodes.NeedsAttention;
+        }
+
+        await SayAsync(call, ["every host has given its VMs back and disarmed its watchdog; the cluster is in observe mode"]);
+        if (status.Members.Any(member => member.Name == status.Member && member.Role == "witness"))
+            await SayAsync(call, ["With Proxmox VE, run actorha unprotect on a host too: it checks the templates and the other nodes."]);
+        return ExitCodes.Ok;
     }
 
     private static bool AreAllDown(StatusDto status) =>

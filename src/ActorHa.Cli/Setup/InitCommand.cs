@@ -162,7 +162,6 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         if (!machine.IsProxmox) return;
         if (!machine.Settings().Proxmox.InstallsHook)
             machine.Print("Without the hook, Proxmox VE can start a VM that runs elsewhere. Install it on each host: actorha hook on");
-        if (new Hooks.ProxmoxHook(call.Terminal.Host).Look(null).Obstacle is { } why) machine.Print($"The hook needs a place, and {why}");
         var corosync = call.Terminal.Host.At("/etc/pve/corosync.conf");
         if (witness is null || !File.Exists(corosync) || !new CorosyncFile(File.ReadAllText(corosync)).NeedsBothNodes) return;
         machine.Print("Proxmox VE loses its own quorum with one host. To give it a third vote on the witness:");

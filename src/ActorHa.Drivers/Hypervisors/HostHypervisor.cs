@@ -42,9 +42,10 @@ public sealed class HostHypervisor
         _backends = new(backends);
         _storage = new(_backends, new HostStorage(new StorageSystem(), options.Log));
         _processes = new(options, _backends, kernel, _storage, _closing.Token);
-        _inspector = new(_backends.All, kernel.SearchTimeout, _storage.UnmountedShare);
+        var refusals = new RefusedStarts(options.Qemu.RuntimeDirectory);
+        _inspector = new(_backends.All, kernel.SearchTimeout, refusals, _storage.UnmountedShare);
         _migrations = new(options.Migration, options.Qemu.RuntimeDirectory, _processes) { PrepareAsync = _storage.PrepareMigrationAsync };
-        _starter = new(_backends, _processes, _storage, _closing.Token);
+        _starter = new(_backends, _processes, _storage, refusals, _closing.Token);
         _stopper = new(options, _backends, kernel, _processes, _storage);
         _scanner = new(_backends, _processes, _migrations);
         _checks = new(_backends, _processes);
@@ -138,6 +139,10 @@ public sealed class HostHypervisor
     /// <inheritdoc/>
     public Task<string> LacksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
         _backends.Of(definition.Driver) is { } backend ? _inspector.LacksAsync(backend, vm, definition.Text, cancel) : Task.FromResult("");
+
+    /// <inheritdoc/>
+    public string RefusedStart(VmName vm, VmDefinition definition) =>
+        _backends.Of(definition.Driver) is { } backend ? _inspector.RefusedStart(backend, vm, definition) : "";
 
     /// <inheritdoc/>
     public LiveDisks? DisksOf(VmName vm) => _backends.All.Select(one => one.DisksOf(vm)).FirstOrDefault(disks => disks is not null);

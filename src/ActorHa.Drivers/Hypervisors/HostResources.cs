@@ -21,6 +21,9 @@ internal sealed class HostResources(string root)
         static bool IsAny(IPAddress ip) => ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any);
     }
 
+    /// <summary>How many processors are online; null if that cannot be read.</summary>
+    internal int? OnlineProcessors => Processors("online") is { Count: > 0 } online ? online.Count : null;
+
     /// <summary>Whether one of these processors is online, which is all that <c>taskset</c> needs.</summary>
     internal bool HasAnyProcessor(string set) =>
         Processors("online") is not { Count: > 0 } online || Parse(set) is not { Count: > 0 } wanted || wanted.Overlaps(online);

@@ -1,15 +1,20 @@
 using System.Collections.Concurrent;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors;
 
 /// <summary>Asks the hypervisors about VMs without starting them: what their configurations say, and what a start would lack.</summary>
 /// <param name="backends">All backends.</param>
 /// <param name="timeout">The timeout of one check for what a start would lack, because storage may hang.</param>
+/// <param name="refusals">The starts that this host has refused.</param>
 /// <param name="unmounted">Names a share that a definition needs, and that is not mounted.</param>
 internal sealed class VmInspector(
-    IReadOnlyList<IGuestDefinitions> backends, TimeSpan timeout, Func<IGuestDefinitions, VmName, string, string?> unmounted)
+    IReadOnlyList<IGuestDefinitions> backends,
+    TimeSpan timeout,
+    RefusedStarts refusals,
+    Func<IGuestDefinitions, VmName, string, string?> unmounted)
 {
     /// <summary>libvirt's first look at a QEMU takes seconds.</summary>
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(30);
@@ -59,11 +64,17 @@ internal sealed class VmInspector(
             return new(MigrationOutcome.Failed, e.Message);
         }
 
-        string? Check() =>
-            Lacks(backend, vm, order.Definition) is { Length: > 0 } lacks
-                ? $"the target lacks {lacks}"
-                : backend.WhyNoStart(vm, order.Definition);
+        string? Check()
+        {
+            var lacks = Lacks(backend, vm, order.Definition);
+            if (lacks.Length == 0) lacks = RefusedStart(backend, vm, new(order.Driver, order.Definition));
+            return lacks.Length > 0 ? $"the target lacks {lacks}" : backend.WhyNoStart(vm, order.Definition);
+        }
     }
+
+    /// <summary>See <see cref="IHypervisor.RefusedStart"/>.</summary>
+    internal string RefusedStart(IGuestDefinitions backend, VmName vm, VmDefinition definition) =>
+        refusals.Lack(definition, () => backend.StartConditions(vm, definition.Text)) ?? "";
 
     internal async Task<string> LacksAsync(IGuestDefinitions backend, VmName vm, string definition, CancellationToken cancel)
     {

@@ -6,7 +6,8 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors;
 
 /// <summary>Starts a VM: waits for its turn, makes sure that it has no process, prepares its storage, and calls its backend.</summary>
-internal sealed class VmStarter(HostBackends backends, VmProcessMonitor processes, VmStorageControl storage, CancellationToken closed)
+internal sealed class VmStarter(
+    HostBackends backends, VmProcessMonitor processes, VmStorageControl storage, RefusedStarts refusals, CancellationToken closed)
 {
     internal async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel)
     {
@@ -55,8 +56,10 @@ internal sealed class VmStarter(HostBackends backends, VmProcessMonitor processe
             return NotStarted(order, obstacle.Why) with { IsBlocked = obstacle.IsTemporary };
         processes.TakeKill(vm, out _);
         var answer = await backend.StartAsync(order, cancelStart);
+        if (answer.Started) refusals.Forget(definition);
         var hasFailed = !answer.Started && !answer.IsBlocked && !cancelStart.IsCancellationRequested;
         if (!hasFailed) return answer;
+        refusals.Note(definition, answer.Detail, () => backend.StartConditions(vm, definition.Text));
 
         // If the new process had to be killed because its storage hangs, the start is blocked rather than failed.
         var wasKilled = processes.TakeKill(vm, out var wasInKernel);

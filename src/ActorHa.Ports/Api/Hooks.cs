@@ -11,7 +11,10 @@ public sealed record HooksDto(string List, string Permits, string? Stale, IReadO
     public string? Planned { get; init; }
 
     /// <summary>Whether a hypervisor's hook is on that host.</summary>
-    public bool IsInstalled(string driver) => Hypervisors.Any(h => h.Driver == driver && h.Installed);
+    public bool IsInstalled(string driver) => Of(driver) is { Installed: true };
+
+    /// <summary>The state of a hypervisor's hook; null if the host does not have that hypervisor.</summary>
+    public HookDto? Of(string driver) => Hypervisors.FirstOrDefault(h => h.Driver == driver);
 }
 
 /// <summary>One hypervisor of a host.</summary>
@@ -27,4 +30,7 @@ public sealed record HookDto(string Driver, bool Installed, bool On, int Vms, st
 
     /// <summary>The hook does not guard the VMs yet, and will do so without a command once the cluster is protected.</summary>
     public bool Due { get; init; }
+
+    /// <summary>The storage of Proxmox VE that has the hook, or that would get it; null for other hypervisors, and before 0.7.0.</summary>
+    public string? Storage { get; init; }
 }

@@ -28,7 +28,7 @@ internal static class HypervisorChecks
                 yield return new("proxmox-ha", vm.Value, true, "Proxmox VE's HA manages it too", $"ha-manager remove {resource}");
     }
 
-    /// <summary>Finds managed VMs whose autostart the agent has not been able to turn off.</summary>
+    /// <summary>Finds managed domains that still have libvirt's autostart. The agent itself reports an <c>onboot</c> that stays.</summary>
     public static IEnumerable<FindingDto> Autostart(CheckedMachine machine)
     {
         if (machine.IsObserving) yield break;
@@ -37,11 +37,6 @@ internal static class HypervisorChecks
             var problem = $"its hypervisor starts {vm} at boot, when it may be running elsewhere";
             if (config.Driver == "libvirt" && machine.Read($"/etc/libvirt/qemu/autostart/{vm}.xml").Length > 0)
                 yield return machine.Serious("autostart", problem, $"virsh autostart --disable {vm}");
-            if (ProxmoxGuestKind.Of(config.Driver) is not { } kind) continue;
-            var current = machine.Rows($"/etc/pve/local/{kind.Folder}/{config.Definition}.conf")
-                .TakeWhile(row => row is not [['[', ..], ..]);
-            if (current.Any(row => row is ["onboot:", "1"]))
-                yield return machine.Serious("autostart", problem, $"{kind.Program} set {config.Definition} --onboot 0");
         }
     }
 }

@@ -24,6 +24,14 @@ public sealed class HookInstallerTests
     }
 
     [Fact]
+    public async Task A_new_vm_gets_a_hook_that_others_call_already_while_a_host_is_away()
+    {
+        var hook = new Scripted { State = Late, IsCalled = true };
+        await Finisher(hook, Word("applejack", true), Word("rainbowdash", null)).LookAsync();
+        Assert.Equal(1, hook.Finished);
+    }
+
+    [Fact]
     public async Task No_member_is_asked_when_all_vms_already_call_the_hook()
     {
         var hook = new Scripted { State = Late with { IsToFinish = false } };
@@ -50,7 +58,7 @@ public sealed class HookInstallerTests
     }
 
     [Testing.NeedsFact]
-    public async Task On_Proxmox_VE_it_waits_for_a_storage_with_snippets_and_VMs_call_the_hook_once_every_host_has_it()
+    public async Task On_Proxmox_VE_it_goes_onto_local_and_VMs_call_it_once_every_host_has_it_there()
     {
         var root = Directory.CreateTempSubdirectory("actorha-hook-");
         List<string> calls = [];
@@ -59,24 +67,27 @@ public sealed class HookInstallerTests
             calls.Add($"{program} {string.Join(' ', words)}");
             return null;
         });
-        var (hook, list, isElsewhere) = (new ProxmoxHook(host), host.At("/list"), false);
+        var (hook, list) = (new ProxmoxHook(host), host.At("/list"));
+        var other = Word("rainbowdash", false);
         Directory.CreateDirectory(host.At("/etc/pve/qemu-server"));
         File.WriteAllText(host.At("/etc/pve/qemu-server/101.conf"), "name: mail\n");
-        File.WriteAllText(host.At("/etc/pve/storage.cfg"), "dir: local\n\tpath /var/lib/vz\n\tcontent iso,backup\n");
+        const string Storages = "dir: local\n\tpath /var/lib/vz\n\tcontent iso,backup\n\nnfs: backup\n\tcontent backup,snippets\n";
+        File.WriteAllText(host.At("/etc/pve/storage.cfg"), Storages);
         new ManagedVmList(list).Write([new("proxmox", "101", "mail", "applejack", "applejack")], _ => true);
-        SiteDto Site() => new(true, "", [Word("applejack", true), Word("rainbowdash", isElsewhere)], []);
+        SiteDto Site() => new(true, "", [Word("applejack", true, "local"), other], []);
         var installer = new HookInstaller(list, [hook], () => Hosts, () => Task.FromResult(Site()), NullLogger.Instance)
         {
             Wanted = () => [new HookSettings("proxmox", list, "/permits", "/socket", ["actorha"])],
         };
 
         await installer.LookAsync();
-        Assert.Contains("pvesm set local --content iso,backup,snippets", hook.Look(list).Obstacle);
-        File.WriteAllText(host.At("/etc/pve/storage.cfg"), "dir: local\n\tpath /var/lib/vz\n\tcontent iso,backup,snippets\n");
+        Assert.True(File.Exists(host.At("/var/lib/vz/snippets/actorha-hook")));
+        Assert.False(Directory.Exists(host.At("/mnt")));
+        // A host before 0.7.0 names no storage, and would not have used this one.
+        other = Word("rainbowdash", true);
         await installer.LookAsync();
-        Assert.True(hook.Look(list).IsInstalled);
         Assert.Empty(calls);
-        isElsewhere = true;
+        other = Word("rainbowdash", true, "local");
         await installer.LookAsync();
         Assert.Equal(["qm set 101 --hookscript local:snippets/actorha-hook"], calls);
 
@@ -113,16 +124,18 @@ public sealed class HookInstallerTests
     private static HookInstaller Finisher(IHook hook, params MemberWordDto[] words) =>
         new("/list", [hook], () => Hosts, () => Task.FromResult(new SiteDto(true, "", words, [])), NullLogger.Instance);
 
-    private static MemberWordDto Word(string name, bool? installed)
+    private static MemberWordDto Word(string name, bool? installed, string? storage = null)
     {
         if (installed is not { } has) return new MemberWordDto(name, "", "no answer");
-        var hooks = new HooksDto("/list", "/permits", null, [new HookDto("proxmox", has, false, 2, "")]);
+        var hooks = new HooksDto("/list", "/permits", null, [new HookDto("proxmox", has, false, 2, "") { Storage = storage }]);
         return new MemberWordDto(name, "0.2.0", "", new OwnWordDto("0.2.0", 1, [], [], null, null, [], hooks));
     }
 
     private sealed class Scripted : IHook
     {
         public required HookState State { get; init; }
+
+        public bool IsCalled { get; init; }
 
         public int Finished { get; private set; }
 
@@ -133,6 +146,8 @@ public sealed class HookInstallerTests
         public bool IsHere => true;
 
         public HookState Look(string? list) => State;
+
+        public bool IsInUse() => IsCalled;
 
         public HookReport On(HookSettings settings, IReadOnlyList<string> without)
         {

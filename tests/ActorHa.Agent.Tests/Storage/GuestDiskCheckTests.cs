@@ -51,6 +51,16 @@ public sealed class GuestDiskCheckTests
         Assert.Equal(findings, DiskWarnings.OfStoppedVms(s, view).Count());
     }
 
+    [Theory]
+    [InlineData("rainbowdash", null)]
+    [InlineData("pve3", "mail")]
+    public void Doctor_names_a_managed_guest_on_a_node_that_is_no_host(string node, string? guest)
+    {
+        var view = new View { Self = B, Run = new("run") };
+        view = view with { Described = view.Described.Add(new("mail"), new(new("mail"), 64, new MemberName(node), "")) };
+        Assert.Equal(guest, StrandedGuests.Of(Site(), view).SingleOrDefault()?.Guest);
+    }
+
     private static ClusterState Site(params (MemberName Host, HostGuest Guest)[] guests)
     {
         var (s, boot) = (PowerOnly.Site(A, "192.0.2.7"), new Incarnation(1));

@@ -109,6 +109,24 @@ public sealed class FailoverCheckTests
     }
 
     [Fact]
+    public async Task A_refused_start_is_an_alarm_and_counts_for_the_forecast_but_not_for_the_rules_that_fence()
+    {
+        FailoverLacksReported? told = null;
+        const string Refusal = "KVM (a start there has failed: KVM virtualisation configured, but not available)";
+        var check = new FailoverCheck(Self, new Looking(_lacks, _asked) { Refusal = Refusal }, _readModel, _time)
+        {
+            Tell = report => told = report,
+            Storage = null,
+        };
+        Runs("mail", Movable);
+        await check.CheckAsync(CancellationToken.None);
+        await check.CheckAsync(CancellationToken.None);
+
+        Assert.EndsWith(Refusal, Assert.Single(check.Alarms).Because);
+        Assert.Equal((Refusal, ""), (check.Lacks!["mail"], told!.Missing[new("mail")]));
+    }
+
+    [Fact]
     public async Task A_look_at_the_disks_that_fails_is_an_alarm_until_one_succeeds()
     {
         var disks = new FailingStorage { Error = "lvs exited with code 5" };
@@ -164,6 +182,10 @@ public sealed class FailoverCheckTests
     private sealed class Looking(Dictionary<string, string> lacks, List<string> asked) : IHypervisor
     {
         public ChannelReader<VmNotice> Notices => throw new NotSupportedException();
+
+        public string Refusal { get; init; } = "";
+
+        public string RefusedStart(VmName vm, VmDefinition definition) => Refusal;
 
         public Task<string> LacksAsync(VmName vm, VmDefinition definition, CancellationToken cancel)
         {

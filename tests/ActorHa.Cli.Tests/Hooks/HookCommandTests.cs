@@ -188,13 +188,54 @@ public sealed class HookCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_site_whose_storages_take_no_scripts_is_told_how()
+    public async Task A_hook_on_a_share_moves_to_local_only_when_all_hosts_can_follow_and_its_old_file_stays()
     {
         Proxmox();
-        host.Write("etc/pve/storage.cfg", "dir: local\n\tpath /var/lib/vz\n\tcontent iso,backup\n");
-        var (code, _, error) = await RunAsync("hook", "on");
-        Assert.Equal(ExitCodes.Refused, code);
-        Assert.Equal("actorha: no storage on all hosts allows snippets: run pvesm set local --content iso,backup,snippets\n", error);
+        const string Shared = "hookscript: nas:snippets/actorha-hook\n";
+        host.Write("etc/pve/qemu-server/101.conf", Shared);
+        host.Write("etc/pve/qemu-server/102.conf", Shared);
+        host.Write("etc/pve/nodes/rainbowdash/qemu-server/103.conf", Shared);
+        var (old, local) = (host.At("mnt/pve/nas/snippets/actorha-hook"), host.At("var/lib/vz/snippets/actorha-hook"));
+        other = new HookDto("proxmox", true, true, 1, "");
+        Assert.Equal((0, $"{old} is installed\n", ""), await RunAsync("hook", "on"));
+
+        other = other with { Storage = "nas" };
+        Assert.EndsWith("run actorha hook on there\n", (await RunAsync("hook", "on")).Out, StringComparison.Ordinal);
+        Assert.True(File.Exists(local));
+        Assert.Empty(programs);
+
+        other = other with { Storage = "local" };
+        await RunAsync("hook", "on");
+        const string Ours = "--hookscript local:snippets/actorha-hook";
+        Assert.Equal([$"qm set 101 {Ours}", $"qm set 102 {Ours}"], programs);
+        Assert.Equal(host.List, HookScript.ListOf(await File.ReadAllTextAsync(old)));
+    }
+
+    [Fact]
+    public async Task Unprotect_names_a_guest_on_another_node_and_a_template_until_they_are_given_back()
+    {
+        const string Stranded = "etc/pve/nodes/pve3/qemu-server/101.conf", Template = "etc/pve/nodes/applejack/lxc/900.conf";
+        host.Write(Stranded, "hookscript: local:snippets/actorha-hook\nonboot: 0\ntags: actorha;mail\n");
+        host.Write("etc/pve/actorha/hookscripts/101", "local:snippets/own\n/var/lib/vz/snippets/own\n");
+        host.Write("etc/pve/actorha/onboot/101", "onboot of mail\n");
+        host.Write("etc/pve/actorha/tags/101", "");
+        host.Write(Template, "template: 1\ntags: actorha\n");
+        host.Write("etc/pve/nodes/applejack/qemu-server/102.conf", "name: wants-protection\ntags: actorha\n");
+        await using var agent = await FakeAgent.StartAsync();
+        agent.Answers["POST /unprotect"] = new CommandResult(true, "given back", 10);
+        agent.Answers["GET /status"] = Samples.Well with { Observing = true, GivingBack = [] };
+        var run = new Run { Host = new LocalMachine(host.Root, Do) };
+
+        var (code, said, error) = await run.Of(["unprotect", "--yes", "--socket", agent.Socket]);
+        Assert.Equal(ExitCodes.NeedsAttention, code);
+        Assert.DoesNotContain("every host has given", said, StringComparison.Ordinal);
+        string[] commands = ["pct set 900 --delete tags", "qm set 101 --hookscript 'local:snippets/own' --tags 'mail' --onboot '1'"];
+        Assert.Equal(commands, error.TrimEnd().Split('\n')[1..].Select(line => line.Split("Run there: ")[1]));
+        Assert.Contains("101 on pve3", error, StringComparison.Ordinal);
+
+        host.Write(Stranded, "hookscript: local:snippets/own\nonboot: 1\ntags: mail\n");
+        host.Write(Template, "template: 1\n");
+        Assert.Equal(ExitCodes.Ok, (await run.Of(["unprotect", "--yes", "--socket", agent.Socket])).Code);
     }
 
     [Fact]

@@ -54,8 +54,7 @@ public sealed class DoctorTests : IDisposable
     [InlineData("/etc/pve/corosync.conf", TwoNodes, "proxmox-quorum")]
     [InlineData("/etc/pve/ha/resources.cfg", "vm: 101\n\tstate started\n", "proxmox-ha")]
     [InlineData("/etc/pve/ha/resources.cfg", "vm: 1010\n", "")]
-    [InlineData("/etc/pve/local/qemu-server/101.conf", "onboot: 1\n", "autostart")]
-    [InlineData("/etc/pve/local/qemu-server/101.conf", "onboot: 0\n[snapshot]\nonboot: 1\n", "")]
+    [InlineData("/etc/pve/local/qemu-server/101.conf", "name: another-guest-with-this-id\nonboot: 1\n", "")]
     [InlineData("/etc/pve/local/qemu-server/200.conf", "net0: virtio=BC:24:11:00:00:13,bridge=vmbr0\n", "witness-on-host")]
     [InlineData("/proc/mounts", "nas:/vms /srv/vms nfs rw,vers=3,hard 0 0\n", "storage-locks")]
     [InlineData("/proc/mounts", "nas:/vms /srv/vms nfs rw,vers=3,hard,nolock 0 0\nnas:/iso /srv/iso nfs rw,vers=3,soft 0 0\n", "")]
@@ -231,6 +230,19 @@ public sealed class DoctorTests : IDisposable
         var (code, printed, _) = await Run.Plain(agent, "doctor");
         Assert.Equal(ExitCodes.Ok, code);
         return printed;
+    }
+
+    [Theory]
+    [InlineData("local", "local", null)]
+    [InlineData("backup", "backup", "run actorha hook on")]
+    [InlineData("backup", null, "once all members run 0.7.0, run actorha hook on")]
+    public void A_hook_on_another_storage_is_named_with_the_command_that_moves_it(string first, string? second, string? fix)
+    {
+        MemberWordDto Host(string name, string? storage) =>
+            new(name, "0.3.0", "", Healthy with { Hooks = new("", "", null, [new("proxmox", true, true, 1, "") { Storage = storage }]) });
+        var site = new SiteDto(true, "", [Host("applejack", first), Host("rainbowdash", second)], []);
+        var findings = ClusterChecks.Run(new(Drilled, site, ClusterConfigReader.Parse(Config).Whole(), Noon));
+        Assert.Equal(fix, findings.SingleOrDefault(finding => finding.Check == "hook")?.Fix.Split(", on each host")[0]);
     }
 
     private static SiteDto Site(OwnWordDto? second) =>

@@ -1,3 +1,4 @@
+using ActorHa.Core;
 using ActorHa.Ports;
 using ActorHa.Testing;
 using static System.Threading.CancellationToken;
@@ -49,6 +50,26 @@ public sealed class DomainNeedsTests
 
         var uefi = Domain.Empty().Replace("</os>", "<loader>/no/CODE.fd</loader><nvram>/no/vars/mail.fd</nvram></os>");
         Assert.Equal("/no/CODE.fd, the directory /no/vars", await agent.LacksAsync(bench.Vm, new VmDefinition("libvirt", uefi), None));
+    }
+
+    [NeedsFact(Virsh.Programs, root: true)]
+    public async Task A_cpu_that_libvirt_checks_only_after_the_start_is_known_beforehand()
+    {
+        await using var bench = new LibvirtBench();
+        var agent = bench.Agent();
+        Assert.Equal(MigrationAnswer.Done, await CheckAsync(Requiring("sse4.2")));
+        Assert.EndsWith("requested features: avx512f)", (await CheckAsync(Requiring("avx512f"))).Text, StringComparison.Ordinal);
+
+        var order = new StartOrder(bench.Vm, new Epoch(7), Requiring("avx512f")) { Driver = "libvirt" };
+        Assert.False((await agent.StartAsync(order, None)).Started);
+        var refusal = agent.RefusedStart(bench.Vm, new("libvirt", order.Definition));
+        Assert.Contains("guest CPU doesn't match specification", refusal, StringComparison.Ordinal);
+
+        Task<MigrationAnswer> CheckAsync(string domain) =>
+            agent.MigrateAsync(bench.Vm, new(1, MigrationStep.CheckStart, new("b")) { Driver = "libvirt", Definition = domain });
+
+        static string Requiring(string flag) => Domain.Empty().Replace(
+            "</os>", $"</os><cpu mode='custom' check='full'><model>qemu64</model><feature policy='require' name='{flag}'/></cpu>");
     }
 
     [NeedsFact(Virsh.Programs, root: true)]

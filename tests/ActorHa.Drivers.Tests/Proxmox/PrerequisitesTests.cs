@@ -55,6 +55,8 @@ public sealed class PrerequisitesTests : IDisposable
         foreach (var path in present) Write(path, "");
     }
 
+    private ProxmoxPrerequisites Prerequisites => new(_files, Self, _root, new(_files, new() { HostRoot = _root }));
+
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [NeedsFact("sh")]
@@ -101,6 +103,13 @@ public sealed class PrerequisitesTests : IDisposable
     [InlineData("directory mapping share for this node (virtiofs0)", "virtiofs0: share")]
     [InlineData("/dev/ttyUSB0 (serial0)", "serial0: /dev/ttyUSB0")]
     public void Each_missing_prerequisite_is_named(string expected, params string[] lines) => Assert.Equal([expected], Missing(lines));
+
+    [Fact]
+    public void A_hookscript_on_a_disabled_storage_is_not_missing()
+    {
+        Write("/etc/pve/storage.cfg", "dir: local\n\tpath /var/lib/vz\n\tdisable\n");
+        Assert.Empty(Missing("hookscript: local:snippets/user.yaml"));
+    }
 
     [Theory]
     [InlineData("scsi0: nas:101/a.raw", "scsi1: ceph:a", "scsi2: mirror:pm-0a1b2c3d_101", "scsi3: san:a", "scsi4: /dev/sdx,shared=1")]
@@ -175,7 +184,7 @@ public sealed class PrerequisitesTests : IDisposable
             var storages = Damage(Storages);
             Write("/etc/pve/storage.cfg", storages);
             var file = new VmFile(new MemberName("hosta"), Damage(Vm));
-            Assert.All(new ProxmoxPrerequisites(_files, Self, _root).Missing("101", file), missing => Assert.NotEqual("", missing));
+            Assert.All(Prerequisites.Missing("101", file), missing => Assert.NotEqual("", missing));
             Assert.All(ProxmoxDisks.Exclusive(file).Names, name => Assert.NotEqual("", name));
             var unknown = file.AllDrives.Any(d => d is { IsWritable: true, Storage: { } name } && !storages.Contains(name));
             Assert.True(ProxmoxDisks.WhyLocal("101", file, _files).Length > 0 || !unknown);
@@ -220,7 +229,7 @@ public sealed class PrerequisitesTests : IDisposable
         Assert.Equal(
             ["/dev/drbd/by-res/pm-0a1b2c3d/0", "/dev/shared/a", "/srv/ocfs/images", "/dev/drbd0"],
             ProxmoxDisks.OnDevices(file, _files.Storages()).Select(disk => disk.Path));
-        Assert.Equal([new("/mnt/pve/away"), new("/srv/own", false), new("/srv/b")], new ProxmoxPrerequisites(_files, Self, _root).Folders(file));
+        Assert.Equal([new("/mnt/pve/away"), new("/srv/own", false), new("/srv/b")], Prerequisites.Folders(file));
     }
 
     [Theory]
@@ -265,7 +274,7 @@ public sealed class PrerequisitesTests : IDisposable
 
     private static VmFile Read(params string[] lines) => new(new MemberName("hosta"), string.Join('\n', lines));
 
-    private List<string> Missing(params string[] lines) => [.. new ProxmoxPrerequisites(_files, Self, _root).Missing("101", Read(lines))];
+    private List<string> Missing(params string[] lines) => [.. Prerequisites.Missing("101", Read(lines))];
 
     private string WhyLocal(params string[] lines) => ProxmoxDisks.WhyLocal("101", Read(lines), _files);
 

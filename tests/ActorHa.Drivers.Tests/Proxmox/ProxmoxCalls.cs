@@ -25,6 +25,10 @@ internal static class ProxmoxCalls
     public static Task<string> LacksAsync(HostHypervisor agent, (VmName Vm, string Id) vm) =>
         agent.LacksAsync(vm.Vm, new VmDefinition("proxmox", vm.Id), CancellationToken.None);
 
+    /// <summary>A step of a migration whose other host is hostb.</summary>
+    public static Task<MigrationAnswer> StepAsync(HostHypervisor agent, (VmName Vm, string Id) vm, MigrationStep step) =>
+        agent.MigrateAsync(vm.Vm, new MigrationOrder(1, step, new MemberName("hostb")) { Driver = "proxmox", Definition = vm.Id });
+
     public static Task<StopAnswer> KillAsync(HostHypervisor agent, VmName vm) => agent.StopAsync(vm, TimeSpan.Zero, CancellationToken.None);
 
     public static Task<VmActivity> ActivityAsync(HostHypervisor agent, VmName vm) => ActivityAsync(agent, vm, _ => true);

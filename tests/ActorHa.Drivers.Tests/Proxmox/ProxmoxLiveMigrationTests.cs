@@ -152,7 +152,4 @@ public sealed class ProxmoxLiveMigrationTests
     [InlineData(false, "cluster not ready - no quorum?")]
     public void Only_what_a_boot_would_avoid_is_a_lasting_obstacle(bool isLasting, string log) =>
         Assert.Equal(isLasting, new MigrationLog(log).HasLastingObstacle);
-
-    private static Task<MigrationAnswer> StepAsync(HostHypervisor agent, (VmName Vm, string Id) vm, MigrationStep step) =>
-        agent.MigrateAsync(vm.Vm, new MigrationOrder(1, step, new MemberName("hostb")) { Driver = "proxmox", Definition = vm.Id });
 }

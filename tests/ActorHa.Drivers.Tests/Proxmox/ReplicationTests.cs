@@ -88,6 +88,15 @@ public sealed class ReplicationTests : IAsyncLifetime
     }
 
     [NeedsFact("bash")]
+    public async Task No_replica_is_rolled_back_for_a_vm_with_more_processors_than_the_host_unless_a_person_says_so()
+    {
+        _node.Write("sys/devices/system/cpu/online", "0-1");
+        _node.Configure("hosta", "cores: 4");
+        await RefusedAsync(TakeOver, "would fail without 4 processors (it has 2)");
+        Assert.Null((await _node.DoAsync(TakeOver with { NotBefore = null })).Failure);
+    }
+
+    [NeedsFact("bash")]
     public async Task A_takeover_obeys_the_limits_of_its_step()
     {
         await RefusedAsync(TakeOver with { NotBefore = At(101) }, "too old");

@@ -61,6 +61,7 @@ internal sealed class StandInCluster : IAsyncDisposable
             StandstillMs = 2000,
             SynchronisingMs = 500,
             Snippets = Dir,
+            OnlineProcessors = Path.Combine(Dir, name, "sys/devices/system/cpu/online"),
             LxcPath = Path.Combine(Dir, name, "lxc"),
             ControlGroups = _groups.Child(name).Path,
         };

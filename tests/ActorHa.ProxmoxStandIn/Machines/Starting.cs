@@ -40,6 +40,7 @@ internal sealed class Starting(StandInNode node, string id)
         }
         Environment.SetEnvironmentVariable("PVE_MIGRATED_FROM", from);
         HookScript.Call(node, configuration, id, "pre-start");
+        new Hardware(node, configuration).Check();
         vm.CleanUp();
         if (!isIncoming && memory is null) NoteBoot();
         // Proxmox's QEMU loads memory with -loadstate. The second dash keeps this process from looking like a migration's target.
@@ -85,7 +86,7 @@ internal sealed class Starting(StandInNode node, string id)
         // It has made itself a daemon, and the machine runs.
         kvm.WaitForExit();
         Directory.Delete(place, recursive: true);
-        if (kvm.ExitCode != 0) throw new PveException($"start failed: QEMU exited with code {kvm.ExitCode}\n{said.Trim()}");
+        if (kvm.ExitCode != 0) throw new PveException($"{said.Trim()}\nstart failed: QEMU exited with code {kvm.ExitCode}");
     }
 
     private string[] Arguments(Configuration configuration, Machine vm) =>
@@ -102,6 +103,7 @@ internal sealed class Starting(StandInNode node, string id)
         "-pidfile", vm.PidFile,
         "-daemonize",
         "-machine", "q35,accel=tcg",
+        .. new Hardware(node, configuration).CpuArguments,
         "-nodefaults", "-display", "none",
         "-m", configuration["memory"] ?? "512",
         .. configuration["smbios1"] is { } smbios ? ["-smbios", $"type=1,{smbios}"] : (string[])[],

@@ -29,7 +29,7 @@ public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : RecoveryPro
         foreach (var host in Hosts) Node(host).Install($"{Shared}/{host}");
         await File.WriteAllTextAsync(
             $"{Shared}/store/tree/storage.cfg",
-            $"dir: local\n\tpath /var/lib/vz\n\tcontent iso,snippets\n\ndir: nas\n\tpath {StorageMount}\n\tshared 1\n\tcontent images\n");
+            $"dir: local\n\tpath /var/lib/vz\n\tcontent iso\n\ndir: nas\n\tpath {StorageMount}\n\tshared 1\n\tcontent images\n");
         await CreateVmAsync("pve1", "101", "mail");
         await CreateVmAsync("pve2", "102", "wiki");
         await Task.WhenAll(Hosts.Select(InstallPostfixAsync));
@@ -144,8 +144,8 @@ public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : RecoveryPro
         await Console.ShellAsync(host, $"""
             cd {Shared}/{host}
             sed -i "s|^exec '[^']*' '{StandIn}'|exec {Shared}/programs/dotnet {Shared}/programs/{Path.GetFileName(StandIn)}|" *
-            cp qm pvecm pvesm pvesr ha-manager corosync-cmapctl corosync-quorumtool /usr/sbin
-            mkdir -p /etc/pve /var/lib/vz/snippets
+            cp qm kvm pvecm pvesm pvesr ha-manager corosync-cmapctl corosync-quorumtool /usr/sbin
+            mkdir -p /etc/pve /var/lib/vz
             cat >/etc/systemd/system/pve-cluster.service <<END
             [Service]
             ExecStart={Shared}/{host}/node

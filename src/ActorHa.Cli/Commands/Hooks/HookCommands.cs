@@ -75,7 +75,10 @@ internal static class HookCommands
         return await ReportAsync(call, hooks, hook =>
         {
             var settings = new HookSettings(hook.Driver, own.List, own.Permits, call.Agent.Socket, call.Terminal.Program);
-            return hook.On(settings, [.. hosts.Where(h => reports.GetValueOrDefault(h)?.IsInstalled(hook.Driver) != true)]);
+            var others = hosts.ToDictionary(host => host, host => reports.GetValueOrDefault(host)?.Of(hook.Driver));
+            if (others.Values.All(there => there?.Storage is not null)) hook.MoveToLocalStorage(settings);
+            var without = hosts.Where(host => others[host] is not { Installed: true } there || !hook.IsSameAs(there.Storage));
+            return hook.On(settings, [.. without]);
         });
     }
 

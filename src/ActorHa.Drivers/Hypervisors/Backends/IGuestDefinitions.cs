@@ -40,6 +40,13 @@ internal interface IGuestDefinitions
     string Lacks(VmName vm, string definition) => "";
 
     /// <summary>
+    /// A text that changes with everything besides the definition on which a <see cref="HostRefusal"/> depends, such as QEMU's version.
+    /// </summary>
+    /// <exception cref="IOException">The hypervisor's configuration cannot be read.</exception>
+    /// <exception cref="FormatException">The definition cannot be read.</exception>
+    string StartConditions(VmName vm, string definition) => "";
+
+    /// <summary>
     /// Why the VM could not start here now, apart from <see cref="Lacks"/>; null if it could. The call may contact the hypervisor and
     /// block.
     /// </summary>

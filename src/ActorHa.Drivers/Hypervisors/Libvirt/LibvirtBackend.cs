@@ -234,6 +234,10 @@ internal sealed class LibvirtBackend : IHypervisorBackend
         return needs.AreMet && obstacle is not null ? $"a libvirt that can start it ({obstacle})" : needs.ToString();
     }
 
+    /// <inheritdoc/>
+    public string StartConditions(VmName vm, string definition) =>
+        LibvirtPreflight.HostVersion(DomainXmlBuilder.Read(definition, vm, _libvirt.Host, Epoch.None));
+
     /// <summary>Handles a domain's event, on the thread of libvirt's event loop.</summary>
     private void OnDomainEvent(DomainEvent domainEvent)
     {

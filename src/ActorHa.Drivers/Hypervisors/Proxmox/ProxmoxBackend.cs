@@ -243,6 +243,8 @@ internal abstract class ProxmoxBackend : IProxmoxGuests, IAsyncDisposable
 
     public string Lacks(VmName vm, string definition) => _resources.Lacks(vm, definition);
 
+    public string StartConditions(VmName vm, string definition) => Pve.Hardware.StartConditions(definition);
+
     public string? WhyNoStart(VmName vm, string definition) => _resources.WhyNoStart(vm, definition);
 
     public abstract int? PidOf(string id);

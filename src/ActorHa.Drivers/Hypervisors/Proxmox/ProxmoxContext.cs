@@ -11,6 +11,7 @@ internal sealed class ProxmoxContext : IDisposable
     internal const string Hook = "proxmox";
 
     private readonly ProxmoxProgramRunner _programs;
+    private readonly RefusedStarts _refusals;
 
     internal ProxmoxContext(HypervisorOptions options, ProxmoxGuestKind kind, QDeviceControl device, IProxmoxGuests guests)
     {
@@ -40,7 +41,9 @@ internal sealed class ProxmoxContext : IDisposable
             TroubleOf = guests.TroubleOf,
             Tag = new ManagedGuestTag(Files, Ids, (id, words) => Commands.Call("set", id, words)),
         };
-        Prerequisites = new(Files, Self, Options.HostRoot);
+        Hardware = new(Files, Options);
+        Prerequisites = new(Files, Self, Options.HostRoot, Hardware);
+        _refusals = new(options.Qemu.RuntimeDirectory);
         Jobs = new(Options, _programs, Self, Log);
     }
 
@@ -78,6 +81,8 @@ internal sealed class ProxmoxContext : IDisposable
 
     internal ProxmoxVmDescriber Describer { get; }
 
+    internal ProxmoxHardware Hardware { get; }
+
     internal ProxmoxPrerequisites Prerequisites { get; }
 
     internal ReplicationJobs Jobs { get; }
@@ -89,6 +94,9 @@ internal sealed class ProxmoxContext : IDisposable
         var file = Files.Find(id) ?? throw new IOException($"Proxmox has no configuration of VM {id}");
         return Starter.WhyOther(id, file) is { } other ? throw new IOException(other.Why) : new(id, file, Files);
     }
+
+    /// <summary>See <see cref="RefusedStarts.Lack"/>.</summary>
+    internal string? RefusedStartOf(string id) => _refusals.Lack(new(Files.Kind.Driver, id), () => Hardware.StartConditions(id));
 
     public void Dispose()
     {

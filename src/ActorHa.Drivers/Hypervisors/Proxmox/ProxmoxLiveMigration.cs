@@ -76,7 +76,9 @@ internal sealed class ProxmoxLiveMigration(ProxmoxContext pve, ProxmoxMigrations
         if (end.Succeeded || (await pve.Configs.TryReadAsync(id, CancellationToken.None))?.Node == order.Peer) return MigrationAnswer.Done;
         var log = pve.Commands.MigrationLogOf(id);
         var why = log.Error ?? end.LastOutput;
-        var isRefused = log.HasLastingObstacle && !log.HasBegunCopy && !abort.IsCancellationRequested;
+        // A running guest has the machine type of its host's QEMU. Unless that is pinned, a boot takes one that the target has.
+        var isTooNew = log.TargetRefusal is { Lack: HostLack.MachineType } && !ProxmoxHardware.IsMachinePinned(replication.File);
+        var isRefused = (log.HasLastingObstacle || isTooNew) && !log.HasBegunCopy && !abort.IsCancellationRequested;
         return new(isRefused ? MigrationOutcome.Impossible : MigrationOutcome.Failed, $"qm migrate: {why}");
     }
 

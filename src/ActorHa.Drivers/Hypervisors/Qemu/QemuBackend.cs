@@ -14,6 +14,7 @@ namespace ActorHa.Drivers.Hypervisors.Qemu;
 internal sealed class QemuBackend : IHypervisorBackend
 {
     private readonly QemuOptions _options;
+    private readonly QemuTrials _trials;
     private readonly string? _binary;
     private readonly string? _systemdRun;
     private IVmProcessMonitor _processes = null!;
@@ -23,6 +24,7 @@ internal sealed class QemuBackend : IHypervisorBackend
         _options = options;
         Migration = new QemuMigration(vm => PlanOf(vm, default).Directory, vm => _processes.Watched(vm), StartAsync);
         _binary = ProgramLocator.OnPath(options.Binary);
+        _trials = new(_binary ?? options.Binary, "/dev/kvm");
         if (options.UseScopes ?? Directory.Exists("/run/systemd/system")) _systemdRun = ProgramLocator.OnPath("systemd-run");
     }
 
@@ -120,7 +122,10 @@ internal sealed class QemuBackend : IHypervisorBackend
         {
             var (needs, plan) = (new HostPrerequisiteCheck { IsProvidedAtStart = _processes.IsProvidedAtStart }, PlanOf(vm, default));
             if (_binary is null || !File.Exists(_binary)) needs.Lack($"the program {_options.Binary}");
-            new QemuPrerequisites(needs, plan.Directory).Check(QemuCommandLine.Build(plan, definition));
+            var arguments = QemuCommandLine.Build(plan, definition);
+            new QemuPrerequisites(needs, plan.Directory).Check(arguments);
+            if (needs.AreMet && QemuPrerequisites.HardwareOf(arguments) is { } hardware && _trials.Ask(hardware) is { } lack)
+                needs.Lack(lack);
             return needs.ToString();
         }
         catch (FormatException e)
@@ -128,6 +133,9 @@ internal sealed class QemuBackend : IHypervisorBackend
             return e.Message;
         }
     }
+
+    /// <inheritdoc/>
+    public string StartConditions(VmName vm, string definition) => _trials.Version;
 
     /// <inheritdoc/>
     public VmStorageParts StorageOf(VmName vm, string definition)

@@ -28,15 +28,32 @@ internal sealed class QemuPrerequisites(HostPrerequisiteCheck needs, string ownD
         }
 
         // QEMU takes the first accelerator that works.
-        if (arguments.SelectMany(Accelerators).ToList() is ["kvm"]) needs.Path("/dev/kvm");
-
-        IEnumerable<string> Accelerators(string value, int at) => (at > 0 ? arguments[at - 1].TrimStart('-') : "") switch
-        {
-            "accel" => [value.Split(',')[0]],
-            "machine" or "M" => Keys(value).GetValueOrDefault("accel")?.Split(':') ?? [],
-            _ => [],
-        };
+        if (Accelerators(arguments) is ["kvm"]) needs.Path("/dev/kvm");
     }
+
+    /// <summary>The machine type and the CPU that the arguments name; null if every QEMU has them.</summary>
+    internal static VirtualHardware? HardwareOf(IReadOnlyList<string> arguments)
+    {
+        var machine = ValuesOf(arguments, "machine", "M").Select(Keys)
+            .Select(keys => keys.GetValueOrDefault("") ?? keys.GetValueOrDefault("type"))
+            .LastOrDefault(type => type is not null);
+        var cpu = ValuesOf(arguments, "cpu").LastOrDefault();
+        if (machine is null or "pc" or "q35" && cpu is null) return null;
+        var mayUseKvm = Accelerators(arguments) is ["kvm", ..] || arguments.Any(argument => argument.TrimStart('-') == "enable-kvm");
+        return new(machine, mayUseKvm && File.Exists("/dev/kvm") ? "kvm" : "tcg", cpu);
+    }
+
+    private static List<string> Accelerators(IReadOnlyList<string> arguments) =>
+    [
+        .. ValuesOf(arguments, "accel").Select(value => value.Split(',')[0]),
+        .. ValuesOf(arguments, "machine", "M").SelectMany(value => Keys(value).GetValueOrDefault("accel")?.Split(':') ?? []),
+    ];
+
+    /// <summary>The values of these options, with one dash or two.</summary>
+    private static IEnumerable<string> ValuesOf(IReadOnlyList<string> arguments, params string[] options) =>
+        from pair in arguments.Zip(arguments.Skip(1))
+        where pair.First.StartsWith('-') && options.Contains(pair.First.TrimStart('-'))
+        select pair.Second;
 
     private void Check(string option, string value)
     {

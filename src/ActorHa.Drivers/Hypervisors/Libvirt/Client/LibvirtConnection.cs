@@ -60,12 +60,14 @@ internal sealed partial class LibvirtConnection : IDisposable
         if (domain.IsInvalid) throw LibvirtException.Last();
     }
 
-    /// <summary>Lets libvirt build a domain's QEMU command line without starting it. Throws if this host lacks something for it.</summary>
-    internal unsafe void DryRun(string xml)
+    /// <summary>Returns a domain's QEMU command line without starting it. Throws if this host lacks something for it.</summary>
+    internal unsafe string DryRun(string xml)
     {
         var arguments = LibvirtCalls.virConnectDomainXMLToNative(_handle, "qemu-argv", xml, 0);
         if (arguments == 0) throw LibvirtException.Last();
+        var line = Marshal.PtrToStringUTF8(arguments)!;
         NativeMemory.Free((void*)arguments);
+        return line;
     }
 
     /// <summary>Stores a persistent definition. A running domain is not affected.</summary>

@@ -38,6 +38,7 @@ internal sealed class ProxmoxGuestResources(ProxmoxContext pve)
             // A configuration that is missing is missing everywhere, and the VM's description says so.
             if (pve.Files.Find(definition) is not { } file) return "";
             if (!pve.Files.HasOwnNode) return $"a Proxmox node named {pve.Self}";
+            pve.Hardware.AskQemu(file);
             return string.Join(", ", pve.Prerequisites.Missing(definition, file).Append(pve.Quorum.Lack(file.Node)).OfType<string>());
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -12,7 +12,8 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="files">Proxmox VE's configuration.</param>
 /// <param name="self">This host.</param>
 /// <param name="root">The root of this host's file system; empty except in tests.</param>
-internal sealed class ProxmoxPrerequisites(ProxmoxClusterFiles files, MemberName self, string root)
+/// <param name="hardware">Knows what the host's processors and QEMU lack.</param>
+internal sealed class ProxmoxPrerequisites(ProxmoxClusterFiles files, MemberName self, string root, ProxmoxHardware hardware)
 {
     /// <summary>Everything that is missing, each named once.</summary>
     /// <exception cref="IOException">The cluster's files cannot be read.</exception>
@@ -32,6 +33,7 @@ internal sealed class ProxmoxPrerequisites(ProxmoxClusterFiles files, MemberName
             .. new ContainerPrerequisites(root).Missing(file, isHere: file.Node == self),
             OfHugePages(file.NextValue("hugepages")),
             OfProcessors(file.NextValue("affinity")),
+            .. hardware.Missing(file),
         ];
         return missing.OfType<string>().Distinct();
     }
@@ -66,10 +68,17 @@ internal sealed class ProxmoxPrerequisites(ProxmoxClusterFiles files, MemberName
         }
 
         if (file.NextValue("hookscript") is not { } script) yield break;
-        yield return OfVolume(script, "hookscript", storages);
+        yield return OfHookscript(script, storages);
         // Our hook calls the script that the VM had before.
         if (script.EndsWith("/actorha-hook", StringComparison.Ordinal))
-            yield return OfVolume(files.Text($"actorha/hookscripts/{id}").Split('\n')[0], "hookscript", storages);
+            yield return OfHookscript(files.Text($"actorha/hookscripts/{id}").Split('\n')[0], storages);
+    }
+
+    /// <summary>Proxmox VE needs only a script's file, and calls it from a disabled storage too.</summary>
+    private string? OfHookscript(string volume, IReadOnlyDictionary<string, ProxmoxStorage> storages)
+    {
+        var path = volume.Split(':', 2) is [var storage, var name] ? storages.GetValueOrDefault(storage)?.FileOf(name) : null;
+        return path is not null && Path.Exists(root + path) ? null : OfVolume(volume, "hookscript", storages);
     }
 
     private string? OfVolume(string volume, string label, IReadOnlyDictionary<string, ProxmoxStorage> storages)

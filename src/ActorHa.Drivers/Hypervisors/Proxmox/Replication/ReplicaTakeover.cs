@@ -102,7 +102,7 @@ internal sealed class ReplicaTakeover(
     {
         try
         {
-            var look = HostStorage.OnThread(() => pve.Prerequisites.Missing(vm.Id, vm.File).FirstOrDefault());
+            var look = HostStorage.OnThread(() => pve.Prerequisites.Missing(vm.Id, vm.File).FirstOrDefault() ?? pve.RefusedStartOf(vm.Id));
             return look.WaitAsync(pve.Options.CallTimeout, cancel).GetAwaiter().GetResult();
         }
         catch (TimeoutException)

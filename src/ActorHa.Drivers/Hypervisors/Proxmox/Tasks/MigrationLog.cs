@@ -13,6 +13,9 @@ internal sealed partial class MigrationLog(string text)
     /// <summary>Proxmox refuses to migrate this VM live, or to this node, for a reason that a boot there would avoid.</summary>
     internal bool HasLastingObstacle => LastingObstacle().IsMatch(text);
 
+    /// <summary>The target's refusal of the VM for its hardware or version; null if there is none.</summary>
+    internal HostRefusal? TargetRefusal => HostRefusal.In(text);
+
     /// <summary>The migration has changed nothing, because a replication job is running or has run within the same second.</summary>
     internal bool HasMetReplication => Replication().IsMatch(text);
 
@@ -27,8 +30,8 @@ internal sealed partial class MigrationLog(string text)
         }
     }
 
-    /// <summary>The hook's reason, or else the first error; null without one. The last lines only say that there were problems.</summary>
-    internal string? Error => Find(Refusal()) ?? Find(FirstError());
+    /// <summary>The hook's or the target's reason, or else the first error. The last lines only say that there were problems.</summary>
+    internal string? Error => Find(Refusal()) ?? TargetRefusal?.Words ?? Find(FirstError());
 
     /// <summary>Reads a log file; empty if there is none yet.</summary>
     internal static MigrationLog Read(string file)
@@ -51,8 +54,8 @@ internal sealed partial class MigrationLog(string text)
     [GeneratedRegex(@"transferred ([0-9]+(?:\.[0-9]+)?) (B|[KMGT]iB) of ([0-9]+(?:\.[0-9]+)?) (B|[KMGT]iB) VM-state")]
     private static partial Regex Transferred();
 
-    /// <summary>The words of qemu-server's QemuMigrate.pm, and of a target whose QEMU is older than the VM's machine type.</summary>
-    [GeneratedRegex("can't (live )?migrate (running )?VM|not live migratable|Can't connect to destination address using|too old")]
+    /// <summary>The words of qemu-server's QemuMigrate.pm.</summary>
+    [GeneratedRegex("can't (live )?migrate (running )?VM|not live migratable|Can't connect to destination address using")]
     private static partial Regex LastingObstacle();
 
     [GeneratedRegex("can't lock file '[^']*/pve-migrate-[0-9]+'|start time before last sync \\(([0-9]+) <= \\1\\)")]
