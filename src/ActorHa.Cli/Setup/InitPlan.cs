@@ -59,7 +59,8 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         if (options.ClearMmp is not null || (draft.HasClearableMmp && !options.NoVms))
             text = ClearMmpPrompt.Offer(text, Generated(text), answers, choices.Notes.Add, options.ClearMmp);
         text += InitNotifyQuestion.Ask(host, isProxmox, options, answers);
-        var notes = report.Findings.Where(f => !options.NoVms && f.Fate is ImportFindingKind.Unsafe or ImportFindingKind.LeftOut)
+        var notes = report.Findings.Where(f => f.Fate is ImportFindingKind.Unsafe or ImportFindingKind.LeftOut)
+            .Where(f => !options.NoVms || Path.GetFileName(f.At.File) == ProxmoxShutdownPolicy.FileName)
             .Select(f => f.Text);
         return new(text, Generated(text), members, [.. choices.Notes, .. notes]);
     }

@@ -20,6 +20,9 @@ internal sealed class ClusterDraft
     /// <summary>The cluster's name.</summary>
     public string? Name { get; set; }
 
+    /// <summary>What a host's shutdown does with its VMs; null for the default.</summary>
+    public Core.ShutdownPolicy? Shutdown { get; set; }
+
     public List<DeviceDraft> Devices { get; } = [];
 
     /// <summary>Hosts in the order in which they were met.</summary>

@@ -48,7 +48,7 @@ internal sealed class ClusterDraftPrinter(string source)
         Note("notify.ops { by = mail, server = \"mail.example.org:587\", from = \"ha@example.org\", to = [ \"ops@example.org\" ] }");
         if (witness is not null) Line($"witnesses = [ {Value(witness)} ]");
         _text.Append('\n');
-        PrintSettings();
+        PrintSettings(draft);
         PrintDevices(draft);
         Open("hosts");
         Note("memory: the total available to VMs. fencing: how the host is powered off; without it, its VMs do not fail over.");
@@ -95,12 +95,17 @@ internal sealed class ClusterDraftPrinter(string source)
         }
     }
 
-    private void PrintSettings()
+    private void PrintSettings(ClusterDraft draft)
     {
         foreach (var key in NewSiteKeys.All)
         {
             Note(key.Effect);
             Set(key.Key, key.Value);
+        }
+        if (draft.Shutdown is { } shutdown)
+        {
+            Note("What a host's shutdown does with its VMs, as Proxmox VE's shutdown_policy said.");
+            Set("policies.shutdown", shutdown.ToString().ToLowerInvariant());
         }
         _text.Append('\n');
     }
@@ -119,7 +124,7 @@ internal sealed class ClusterDraftPrinter(string source)
         if (draft.Name is null) Note("Cluster name: a-z, 0-9 and -.");
         Set("name", draft.Name);
         _text.Append('\n');
-        PrintSettings();
+        PrintSettings(draft);
         PrintDevices(draft);
         PrintHosts(draft.Hosts);
         if (draft.Links.Count > 0) Note(CorosyncLinks.Comment);

@@ -22,6 +22,7 @@ internal sealed partial class ProxmoxFiles
             else if (Path.GetFileName(path) == "storage.cfg") Storages.Add(path);
             else if (Path.GetFileName(path) == "replication.cfg") Replications.Add(path);
             else if (Path.GetFileName(path) == "corosync.conf") Corosync = path;
+            else if (Path.GetFileName(path) == ProxmoxShutdownPolicy.FileName) Datacenter = path;
             else if (ProxmoxHaImport.Knows(path)) Ha.Add(path);
             else AddVm(path);
         }
@@ -41,6 +42,9 @@ internal sealed partial class ProxmoxFiles
 
     /// <summary>The newest corosync.conf; null where there is none.</summary>
     public string? Corosync { get; private set; }
+
+    /// <summary>The newest datacenter.cfg; null where there is none.</summary>
+    public string? Datacenter { get; private set; }
 
     /// <summary>All nodes that have a folder, also those without virtual machines.</summary>
     public List<string> Nodes { get; } = [];
@@ -75,6 +79,7 @@ internal sealed partial class ProxmoxFiles
         if (File.Exists(Path.Combine(path, "storage.cfg"))) Storages.Add(Path.Combine(path, "storage.cfg"));
         if (File.Exists(Path.Combine(path, "replication.cfg"))) Replications.Add(Path.Combine(path, "replication.cfg"));
         if (File.Exists(Path.Combine(path, "corosync.conf"))) Corosync = Path.Combine(path, "corosync.conf");
+        if (Path.Combine(path, ProxmoxShutdownPolicy.FileName) is var datacenter && File.Exists(datacenter)) Datacenter = datacenter;
         if (Vms.Count == before)
         {
             const string why = "without quorum, or with pve-cluster stopped, /etc/pve is empty";

@@ -19,12 +19,17 @@ internal sealed class ProxmoxImport(ImportFileReader reader, ImportReport report
     /// <summary>A node that only votes: it becomes no host, and its VMs are left out.</summary>
     public string? Witness { get; init; }
 
+    /// <summary>Only the VMs are wanted, and an operator applies them to a cluster that exists.</summary>
+    public bool IsForExistingCluster { get; init; }
+
     /// <exception cref="HoconException">A file cannot be read.</exception>
     public void Read(ProxmoxFiles files)
     {
         foreach (var path in files.Storages) _storages.Read(reader.Read(path));
         foreach (var path in files.Replications) _storages.ReadReplications(reader.Read(path));
         foreach (var path in files.Ha) _ha.Read(reader.Read(path));
+        if (files.Datacenter is { } datacenter && !IsForExistingCluster)
+            draft.Shutdown = ProxmoxShutdownPolicy.Read(reader.Read(datacenter), report);
         var corosync = files.Corosync is { } conf ? new CorosyncConf(reader.Read(conf)) : null;
         if (corosync is { Name: { } name }) ReadName(name, corosync.NameAt);
         if (corosync is { NeedsBothNodes: true })
@@ -162,9 +167,12 @@ internal sealed class ProxmoxImport(ImportFileReader reader, ImportReport report
 
     private void ReadStart(ImportedProxmoxGuest config, VmDraft vm)
     {
+        var whenStopped = IsForExistingCluster
+            ? $"ActorHa will start it unless you run actorha vm stop {vm.Name}"
+            : "if it is stopped, actorha protect leaves it so; once it runs, ActorHa starts it after a boot too";
         report.Changed(config.AtOf("onboot"), config["onboot"] is "1"
             ? $"{vm.Name}: ActorHa starts it, not its host at boot: onboot is set to 0 while the VM is managed, and restored afterwards"
-            : $"{vm.Name} was not started with its host; ActorHa will start it unless you run actorha vm stop {vm.Name}");
+            : $"{vm.Name} was not started with its host; {whenStopped}");
         if (config["startup"] is { } order) _startup.Read(order, config.AtOf("startup"), vm);
     }
 

@@ -43,6 +43,28 @@ public sealed class ProxmoxTests : IDisposable
         return bench.At("pve");
     }
 
+    [Theory]
+    [InlineData("ha: shutdown_policy=migrate", "migrate", "unsafe: with shutdown = migrate, a UPS must run actorha cluster stop")]
+    [InlineData("ha:  shutdown_policy=freeze\r", "freeze", "imported: shutdown_policy=freeze")]
+    [InlineData("ha: shutdown_policy=failover", "release", "imported: shutdown_policy=failover")]
+    [InlineData("ha: shutdown_policy=conditional", null, "left out: shutdown_policy=conditional")]
+    [InlineData("crs: ha=static", null, null)]
+    public async Task An_explicit_shutdown_policy_is_followed_or_reported(string line, string? policy, string? reported)
+    {
+        bench.File("pve/datacenter.cfg", $"keyboard: de\n{line}\n");
+        var (_, text, error) = await bench.Import("proxmox", Site());
+        Assert.Equal(policy, text.Split("policies.shutdown = ").ElementAtOrDefault(1)?.Split('\n')[0]);
+        Assert.Equal(reported is not null, error.Contains($"datacenter.cfg:2: {reported}", StringComparison.Ordinal));
+        Assert.DoesNotContain("shutdown", (await bench.Import("proxmox", Site(), "--vms-only")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Only_an_import_into_an_existing_cluster_says_that_a_stopped_guest_will_be_started()
+    {
+        Assert.DoesNotContain("will start it", (await bench.Import("proxmox", Site())).Error, StringComparison.Ordinal);
+        Assert.Contains("will start it", (await bench.Import("proxmox", Site(), "--vms-only")).Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_whole_site_becomes_a_configuration()
     {

@@ -69,7 +69,7 @@ internal static class ImportCommands
     {
         options = options with { ClusterConf = options.ClusterConf ?? ProxmoxFiles.ClusterConf(paths) };
         return Import(call, options, "Proxmox VE", (reader, report, _, draft) =>
-            new ProxmoxImport(reader, report, draft).Read(new ProxmoxFiles(paths)));
+            new ProxmoxImport(reader, report, draft) { IsForExistingCluster = options.VmsOnly }.Read(new ProxmoxFiles(paths)));
     }
 
     private static void ReadDomains(IReadOnlyList<string> paths, ImportFileReader reader, ImportReport report, LibvirtImport import)
