@@ -57,7 +57,8 @@ public static partial class FirewallChecks
         if (Option(cluster, "enable") is null or "0" || Option(host, "enable") == "0") return null;
         if (Option(cluster, "policy_in") == "ACCEPT") return null;
         var rows = cluster["rules"].Concat(host["rules"]).SelectMany(row => row is ["GROUP", var group, ..] ? Group(group) : [row]);
-        return [.. rows.Where(row => row is ["IN", "ACCEPT", ..]).Select(Rule)];
+        var names = new ProxmoxFirewallNames(cluster);
+        return [.. rows.Where(row => row is ["IN", "ACCEPT", ..]).Select(row => Rule(row) with { SourceHas = names.Has })];
 
         IEnumerable<string[]> Group(string name) => cluster[$"group {name.ToLowerInvariant()}"];
 
@@ -75,8 +76,10 @@ public static partial class FirewallChecks
         var section = "";
         foreach (var line in machine.Read(path).Split('\n').Select(line => line.Split('#')[0].Trim()).Where(line => line.Length > 0))
         {
-            if (line.StartsWith('[')) section = line.Trim('[', ']').ToLowerInvariant();
-            else rows.Add((section, line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)));
+            var isHeader = line.StartsWith('[');
+            if (isHeader) section = line.Trim('[', ']').ToLowerInvariant();
+            // A header gives an empty row, so that an IP set without entries is known.
+            rows.Add((section, isHeader ? [] : line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)));
         }
 
         return rows.ToLookup(row => row.Section, row => row.Row);

@@ -48,6 +48,24 @@ public sealed class SetupChecksTests : IDisposable
         Assert.Equal(isFound, Find().Any());
     }
 
+    [Theory]
+    [InlineData("+nodes", "[IPSET nodes] # the hypervisors\n192.0.2.11\n192.0.2.12", true)]
+    [InlineData("+dc/Nodes", "[IPSET nodes]\n192.0.2.12\ndc/witness\n[ALIASES]\nWitness 192.0.2.13 # small", false)]
+    [InlineData("+nodes", "[IPSET nodes]\n192.0.2.11/24\n!192.0.2.13", true)]
+    [InlineData("+nodes", "[IPSET nodes]\n192.0.2.11/24", false)]
+    [InlineData("+nodes", "[IPSET nodes]", true)]
+    [InlineData("+management", "[IPSET management]\n198.51.100.7", false)]
+    [InlineData("+sdn/office-all", "", false)]
+    [InlineData("dc/admins", "[ALIASES]\nadmins 198.51.100.0/24", true)]
+    [InlineData("lan", "[ALIASES]\nlan 192.0.2.0/24", false)]
+    [InlineData("192.0.2.10-192.0.2.12", "", true)]
+    [InlineData("192.0.2.10-192.0.2.13", "", false)]
+    public void Proxmox_VEs_sets_aliases_and_ranges_are_resolved(string source, string sections, bool isFound)
+    {
+        _machine.With(ClusterFile, $"{Enabled}IN ACCEPT -source {source} -log nolog\n{sections}\n");
+        Assert.Equal(isFound, Find().Any());
+    }
+
     [Fact]
     public void Ufw_is_checked_on_the_witness_too()
     {
