@@ -5,6 +5,13 @@
     quiet: true
   run_once: true
 
+- name: Check that YAML has read the fence password as text
+  ansible.builtin.assert:
+    that: actorha_fence_password is not number and actorha_fence_password is not none
+    fail_msg: YAML has read actorha_fence_password as a number, a truth value or a comment. Put it in single quotes.
+    quiet: true
+  when: actorha_fence_password is defined
+
 - name: Install the package
   ansible.builtin.import_tasks: install.yml
 
@@ -26,10 +33,16 @@
     quiet: true
   run_once: true
 
+- name: Say what check mode leaves out
+  ansible.builtin.debug:
+    msg: "Without --check, this machine would run actorha {{ 'init' if inventory_hostname == actorha_first else 'join' }}."
+  changed_when: true
+  when: ansible_check_mode and not actorha_has_joined
+
 - name: Create the cluster
   ansible.builtin.import_tasks: init.yml
-  when: inventory_hostname == actorha_first and actorha_joined != ansible_play_hosts
+  when: not ansible_check_mode and inventory_hostname == actorha_first and actorha_joined != ansible_play_hosts
 
 - name: Join the cluster
   ansible.builtin.import_tasks: join.yml
-  when: inventory_hostname != actorha_first and not actorha_has_joined
+  when: not ansible_check_mode and inventory_hostname != actorha_first and not actorha_has_joined
