@@ -76,6 +76,23 @@ public sealed class IpmiTests
         Assert.True(world.HasPower);
     }
 
+    [NeedsFact(IpmiWorld.Programs, root: true)]
+    public async Task A_power_policy_that_leaves_the_host_off_is_a_warning_with_its_command()
+    {
+        // ipmi_sim always reports "always off".
+        await using var world = new IpmiWorld(Generous);
+        var check = await CheckAsync(Bmc(world));
+        Assert.Equal((true, false), (check.Ready, check.PreventsArming));
+        Assert.Matches("policy is \"always off\".*ipmitool chassis policy always-on", check.Warning);
+    }
+
+    [Theory]
+    [InlineData(0x21, true)]
+    [InlineData(0x41, false)]
+    [InlineData(0x61, false)]
+    public void Last_state_is_a_warning_but_always_on_and_an_unknown_policy_are_not(byte status, bool isWarning) =>
+        Assert.Equal(isWarning, Drivers.Fencing.PowerRestorePolicy.WarningOfIpmi("ipmi", status) is not null);
+
     private static Task<ProtectionCheck> CheckAsync(IpmiBmc bmc) => bmc.CheckAsync([], Generous, default);
 
     private static IpmiBmc Bmc(

@@ -23,6 +23,19 @@ public sealed class RedfishTests
         Assert.Equal(Power.Off, await bench.PowerAsync());
     }
 
+    [Theory]
+    [InlineData("LastState", true)]
+    [InlineData("AlwaysOff", true)]
+    [InlineData("AlwaysOn", false)]
+    [InlineData(null, false)]
+    public async Task A_power_policy_that_may_leave_the_host_off_is_a_warning(string? policy, bool isWarning)
+    {
+        await using var bench = new HttpDeviceBench("redfish");
+        bench.Bmc.PowerRestorePolicy = policy;
+        var check = await bench.CheckAsync();
+        Assert.Equal((true, isWarning), (check.Ready, check.Warning?.Contains("chassis policy always-on") == true));
+    }
+
     [Fact]
     public async Task A_blade_must_be_named_and_its_enclosure_stays_on()
     {

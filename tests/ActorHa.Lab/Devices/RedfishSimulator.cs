@@ -54,6 +54,9 @@ public sealed class RedfishSimulator : HttpDeviceSimulator
     /// <summary>Its status for every command, which it then does not carry out; null = it obeys.</summary>
     public int? StatusOfCommands { get; set; }
 
+    /// <summary>The system's <c>PowerRestorePolicy</c>; null as on a BMC whose schema is older than 1.6.</summary>
+    public string? PowerRestorePolicy { get; set; } = "AlwaysOn";
+
     /// <summary>The chassis is a blade enclosure with another system, and always on.</summary>
     public bool SharesChassis { get; set; }
 
@@ -139,11 +142,12 @@ public sealed class RedfishSimulator : HttpDeviceSimulator
 
     private JsonArray Systems() => SharesChassis ? [Link(SystemPath), Link($"{Root}/Systems/2")] : [Link(SystemPath)];
 
-    private JsonObject ComputerSystem() => Resource(SystemPath, "ComputerSystem.v1_5_0.ComputerSystem", new()
+    private JsonObject ComputerSystem() => Resource(SystemPath, "ComputerSystem.v1_6_0.ComputerSystem", new()
     {
         ["UUID"] = UuidOf(Blade.Slot).ToUpperInvariant(),
         ["SerialNumber"] = $"SN-{Blade.Slot}",
         ["PowerState"] = Faults.Lies ? "Off" : State,
+        ["PowerRestorePolicy"] = PowerRestorePolicy,
         ["Links"] = new JsonObject { ["Chassis"] = new JsonArray(Link(ChassisPath)) },
         ["Actions"] = new JsonObject
         {

@@ -71,6 +71,7 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
             Shown = reading.Power,
             IdentifiesHost = isOwn == true,
             ForeignGuid = isOwn == false ? $"{new Guid(guid)}" : null,
+            Warning = PowerRestorePolicy.WarningOfIpmi(Name, Answers(run)[^1][0]),
         };
     }
 

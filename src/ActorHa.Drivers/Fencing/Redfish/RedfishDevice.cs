@@ -83,7 +83,12 @@ public sealed class RedfishDevice : HttpFenceDevice
         if (reading.Power == Power.Unknown) return new(false, reading.Detail, roundTrip);
         // Whether "off" is an error is left to the caller, which knows whether the host is running.
         var detail = $"{reading.Detail}; the system has the host's UUID or serial; only a drill shows that it also reports Off";
-        return new(reading.Power == Power.On, detail, roundTrip) { Shown = reading.Power, IdentifiesHost = true };
+        return new(reading.Power == Power.On, detail, roundTrip)
+        {
+            Shown = reading.Power,
+            IdentifiesHost = true,
+            Warning = PowerRestorePolicy.WarningOfRedfish(Name, system.At("PowerRestorePolicy").Text()),
+        };
     }
 
     private protected override ValueTask CloseAsync() => _session.DisposeAsync();
