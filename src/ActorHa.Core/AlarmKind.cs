@@ -197,6 +197,9 @@ public enum AlarmKind
     /// <summary>An agent waits for a processor most of the time.</summary>
     ProcessorShort,
 
+    /// <summary>A bond has a dead port, or a guest's multipath device a dead path.</summary>
+    RedundancyLost,
+
     /// <summary>An alarm that has no runbook of its own.</summary>
     Other,
 }
@@ -213,7 +216,7 @@ public static class AlarmKinds
     /// <summary>Whether such an alarm puts no guest at risk.</summary>
     public static bool IsWarning(this AlarmKind kind) => kind
         is AlarmKind.NotInSite or AlarmKind.LateBeats or AlarmKind.HistoryNotKept or AlarmKind.SlowDisk or AlarmKind.NobodyIsTold
-        or AlarmKind.LongOperation or AlarmKind.ManyEntries or AlarmKind.JobFailing or AlarmKind.ProcessorShort;
+        or AlarmKind.LongOperation or AlarmKind.ManyEntries or AlarmKind.JobFailing or AlarmKind.ProcessorShort or AlarmKind.RedundancyLost;
 
     /// <summary>Whether such an alarm about a member is to be expected while that member is away.</summary>
     public static bool FollowsFromAbsence(this AlarmKind kind) => kind

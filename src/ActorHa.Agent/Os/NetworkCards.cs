@@ -99,18 +99,7 @@ internal static partial class NetworkCards
     }
 
     /// <summary>An attribute in lower case; empty if there is none, or its interface has just been removed.</summary>
-    private static string Read(string folder, string attribute)
-    {
-        var file = Path.Combine(folder, attribute);
-        try
-        {
-            return File.Exists(file) ? File.ReadAllText(file).Trim().ToLowerInvariant() : "";
-        }
-        catch (IOException)
-        {
-            return "";
-        }
-    }
+    private static string Read(string folder, string attribute) => SysFile.Read(Path.Combine(folder, attribute)).ToLowerInvariant();
 
     /// <summary>The names that Proxmox VE, libvirt, and Docker or LXC give to the host's end of a guest's veth.</summary>
     [GeneratedRegex(@"^(veth\d+i\d+|fwpr\d+p\d+|fwln\d+i\d+|vnet\d+|veth\w{6,})$")]

@@ -1,4 +1,5 @@
 using ActorHa.Agent.Modules;
+using ActorHa.Agent.Os;
 using ActorHa.Agent.Vms;
 using ActorHa.Configuration;
 using ActorHa.Core;
@@ -6,7 +7,7 @@ using ActorHa.Ports;
 
 namespace ActorHa.Agent.Watching;
 
-/// <summary>Monitors etcd, disks and certificates, exchanges alarms with the other members, and logs them.</summary>
+/// <summary>Monitors etcd, disks, redundancy and certificates, exchanges alarms with the other members, and logs them.</summary>
 public sealed class MonitorModule
 {
     private const AlarmTargets Logged = AlarmTargets.People | AlarmTargets.Log;
@@ -21,6 +22,8 @@ public sealed class MonitorModule
         var disks = new DiskMonitor(self, NeededFolders(settings));
         agent.Jobs.Add("disk monitor", disks.RunAsync);
         agent.Alarms.Add(() => disks.Alarms, Logged | AlarmTargets.Peers);
+
+        AddRedundancy(agent);
 
         Certificates = new CertificateMonitor(self, settings.Etcd.Tls, () => agent.Parts.Figures.Certificates, time);
         agent.Jobs.Add("certificate monitor", Certificates.RunAsync);
@@ -63,6 +66,18 @@ public sealed class MonitorModule
 
         // Without processor time, a large request times out on any network.
         IReadOnlyList<MemberName> LargeLost() => agent.Processor.IsLasting ? [] : metrics.LargeLost;
+    }
+
+    private static void AddRedundancy(AgentContext agent)
+    {
+        var (bonds, multipaths) = (new Bonds(), new MultipathDevices(Path.Combine(agent.Settings.StateDir, "multipath-paths")));
+        var monitor = new RedundancyMonitor(agent.Who.Name, Faults, TimeProvider.System);
+        agent.Jobs.Add("redundancy monitor", monitor.RunAsync);
+        agent.Alarms.Add(() => monitor.Alarms, Logged | AlarmTargets.Peers);
+
+        List<string> Faults() => [.. bonds.Faults(), .. multipaths.Faults(OfGuests())];
+
+        List<string> OfGuests() => [.. agent.ReadModel.Now?.View.Storage.Values.SelectMany(disks => disks.Multipaths).Distinct() ?? []];
     }
 
     private static List<MonitoredFolder> NeededFolders(MemberSettings settings)

@@ -32,6 +32,9 @@ public sealed record DiskFacts
     /// <summary>This host's clients that the storage would wait for if the host died.</summary>
     public ImmutableArray<StorageClient> Clients { get; init; } = [];
 
+    /// <summary>The kernel's names of the multipath devices below the disks. No rule reads them.</summary>
+    public ImmutableArray<string> Multipaths { get; init; } = [];
+
     /// <summary>Null unless <see cref="ZfsReplicaHosts.AreFollowed"/>.</summary>
     public ReplicationFacts? Replication { get; init; }
 

@@ -30,18 +30,26 @@ internal sealed class BlockDeviceStack(StorageSystem system)
     {
         var folder = $"/sys/class/block/{device}";
         if (system.Read($"{folder}/device/state") is "offline" or "transport-offline") return true;
-        var isMultipath = system.Read($"{folder}/dm/uuid")?.StartsWith("mpath-", StringComparison.Ordinal) == true;
         var parts = PartsOf(device).ToList();
-        return (isMultipath || parts.Count > 0) && parts.TrueForAll(IsOffline);
+        return (IsMultipath(device) || parts.Count > 0) && parts.TrueForAll(IsOffline);
+    }
+
+    /// <summary>The multipath devices among these devices, and below them.</summary>
+    public IEnumerable<string> MultipathsOf(IEnumerable<string> devices) =>
+        devices.SelectMany(device => IsMultipath(device) ? [device] : MultipathsOf(PartsOf(device)));
+
+    /// <summary>The block device that a path is, or that has its file system; none for a network file system.</summary>
+    public IEnumerable<string> DevicesAt(string real)
+    {
+        if (system.DeviceOf(real) is { } device) return [device];
+        return Mount.Of(system, real) is { } mount && DeviceOf(mount) is { } below ? [below] : [];
     }
 
     /// <summary>The doubt about a disk in a file system; null = there is none.</summary>
     public DiskDoubt? DoubtAbout(string disk, Mount mount)
     {
         if (mount.Type == "zfs") return new(disk, "is on ZFS, so another host has at best an older copy", OffZfs);
-        return mount.Device.StartsWith("/dev/", StringComparison.Ordinal) && system.DeviceOf(mount.Device) is { } device
-            ? DoubtAbout(disk, [device])
-            : null;
+        return DeviceOf(mount) is { } device ? DoubtAbout(disk, [device]) : null;
     }
 
     /// <summary>The doubt about a disk that lies on these devices; null = there is none.</summary>
@@ -57,4 +65,10 @@ internal sealed class BlockDeviceStack(StorageSystem system)
         }
         return null;
     }
+
+    private string? DeviceOf(Mount mount) =>
+        mount.Device.StartsWith("/dev/", StringComparison.Ordinal) ? system.DeviceOf(mount.Device) : null;
+
+    private bool IsMultipath(string device) =>
+        system.Read($"/sys/class/block/{device}/dm/uuid")?.StartsWith("mpath-", StringComparison.Ordinal) == true;
 }

@@ -14,6 +14,9 @@ internal static class DiskFactsExtensions
     public static DiskFacts WithDelay(this DiskFacts facts, StorageDelay? delay) =>
         delay is null || facts.Delay?.Length > delay.Length ? facts : facts with { Delay = delay };
 
+    public static DiskFacts WithMultipaths(this DiskFacts facts, IEnumerable<string> devices) =>
+        facts with { Multipaths = facts.Multipaths.AddRange(devices.Except(facts.Multipaths)) };
+
     public static DiskFacts WithMissing(this DiskFacts facts, string disk) => facts with { Missing = facts.Missing.Union(new([disk])) };
 
     /// <summary>Counts a disk as missing, whatever was found at its path.</summary>

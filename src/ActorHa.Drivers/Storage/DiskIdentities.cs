@@ -17,6 +17,7 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
                 facts = facts.WithMissing(path);
                 continue;
             }
+            facts = WithMultipathsAt(real, facts);
             if (IsOffline(real))
             {
                 facts = facts.WithMissing(path).WithLack($"a working path to {path}");
@@ -31,7 +32,7 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
         foreach (var (name, path) in vm.OfHypervisor)
         {
             var real = system.Resolve(path);
-            if (real is not null) facts = facts.With(DoubtByStack(name, real));
+            if (real is not null) facts = WithMultipathsAt(real, facts).With(DoubtByStack(name, real));
             var isLost = real is null ? path.StartsWith("/dev/disk/", StringComparison.Ordinal) : IsOffline(real);
             if (isLost) facts = facts.WithLack($"a working path to {name}");
         }
@@ -46,6 +47,8 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
 
     private static bool IsDevice(string real) =>
         real.StartsWith("/dev/", StringComparison.Ordinal) && !real.StartsWith("/dev/shm/", StringComparison.Ordinal);
+
+    private DiskFacts WithMultipathsAt(string real, DiskFacts facts) => facts.WithMultipaths(_stack.MultipathsOf(_stack.DevicesAt(real)));
 
     private bool IsOffline(string real) => NeedsIdentity(real) && system.DeviceOf(real) is { } device && _stack.IsOffline(device);
 

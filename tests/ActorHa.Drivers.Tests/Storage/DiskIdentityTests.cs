@@ -16,6 +16,7 @@ public sealed class DiskIdentityTests
         _host.HasDevice("/dev/mapper/san1", "dm-1", ("dm/uuid", "part1-mpath-31"), ("slaves/dm-0", ""));
         var facts = await _host.LookAsync("/dev/sdb", "/dev/disk/by-path/other", "/dev/mapper/san", "/dev/mapper/san1");
         Assert.Equal(["naa.1", "naa.1", "naa.1", "naa.1 part 1"], facts.Identities.Select(disk => disk.Id).Order());
+        Assert.Equal("dm-0", Assert.Single(facts.Multipaths));
         Assert.Empty(facts.Doubts);
     }
 

@@ -92,5 +92,13 @@ public sealed class LvmTests
             Assert.StartsWith("lies on drbd0", Assert.Single((await _host.LookAsync(vm)).Doubts).Reason);
     }
 
+    [Fact]
+    public async Task The_multipath_device_below_a_volume_is_known_also_where_that_is_not_active()
+    {
+        _host.HasDevice("/dev/mapper/mpatha", "dm-7", ("dm/uuid", "mpath-31"));
+        Lists("-wi------- wz--n- /dev/mapper/mpatha(0)");
+        Assert.Equal("dm-7", Assert.Single((await _host.LookAsync(New)).Multipaths));
+    }
+
     private void Lists(string rest) => _host.Outputs["lvs"] = $"  vms/new a-b c-d {rest}\n  vms/old a-b e-f {rest}\n";
 }

@@ -61,7 +61,8 @@ internal sealed partial class LvmStorage(StorageSystem system) : IStorageKind
 
     private DiskFacts Judge(string disk, LogicalVolume volume, DiskFacts facts)
     {
-        facts = facts.With(_stack.DoubtAbout(disk, volume.PhysicalVolumes.Select(system.DeviceOf).OfType<string>()));
+        var devices = volume.PhysicalVolumes.Select(system.DeviceOf).OfType<string>().ToList();
+        facts = facts.With(_stack.DoubtAbout(disk, devices)).WithMultipaths(_stack.MultipathsOf(devices));
         var isOnlySnapshot = volume.HasSnapshot && facts.Doubts.All(doubt => doubt.Name != disk);
         if (isOnlySnapshot) facts = facts with { DoubtedByAll = facts.DoubtedByAll.Union(new([disk])) };
         return facts.With(volume.DoubtAs(disk)).WithLack(volume.IsPartial ? $"a physical volume of {disk}" : null);
