@@ -31,7 +31,7 @@ public sealed class RedfishTests
     public async Task A_power_policy_that_may_leave_the_host_off_is_a_warning(string? policy, bool isWarning)
     {
         await using var bench = new HttpDeviceBench("redfish");
-        bench.Bmc.PowerRestorePolicy = policy;
+        bench.Bmc.PowerPolicy = policy;
         var check = await bench.CheckAsync();
         Assert.Equal((true, isWarning), (check.Ready, check.Warning?.Contains("chassis policy always-on") == true));
     }

@@ -55,7 +55,7 @@ public sealed class RedfishSimulator : HttpDeviceSimulator
     public int? StatusOfCommands { get; set; }
 
     /// <summary>The system's <c>PowerRestorePolicy</c>; null as on a BMC whose schema is older than 1.6.</summary>
-    public string? PowerRestorePolicy { get; set; } = "AlwaysOn";
+    public string? PowerPolicy { get; set; } = "AlwaysOn";
 
     /// <summary>The chassis is a blade enclosure with another system, and always on.</summary>
     public bool SharesChassis { get; set; }
@@ -147,7 +147,7 @@ public sealed class RedfishSimulator : HttpDeviceSimulator
         ["UUID"] = UuidOf(Blade.Slot).ToUpperInvariant(),
         ["SerialNumber"] = $"SN-{Blade.Slot}",
         ["PowerState"] = Faults.Lies ? "Off" : State,
-        ["PowerRestorePolicy"] = PowerRestorePolicy,
+        ["PowerRestorePolicy"] = PowerPolicy,
         ["Links"] = new JsonObject { ["Chassis"] = new JsonArray(Link(ChassisPath)) },
         ["Actions"] = new JsonObject
         {
