@@ -78,8 +78,11 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
         await ActorhaAsync("power", "off", A, "--force", "--yes");
         await RunsOnAsync(B);
         var written = await FillSecondDiskAsync(B);
+        // The survivor's agent would fetch the configuration again within seconds. The hold must not depend on winning that race.
+        await ActorhaAsync("maintenance", "on");
+        await Lab.PauseAsync(B, "agent");
         MoveConfiguration(B, A);
-        await ActorhaAsync("power", "on", A, "--yes");
+        await Lab.PowerOnAsync(A);
         await Running.AwaitAsync("applejack to boot", async () => (await Site.RunAsync(A, "pvesr", "status")).Code == 0, Patience);
 
         var said = await RunDespiteTheAgentAsync(A);
@@ -90,6 +93,8 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
         Assert.InRange(await Site.CounterAsync(B, First, LastLine.Epoch), 1, long.MaxValue);
 
         MoveConfiguration(A, B);
+        await Lab.ResumeAsync(B, "agent");
+        await ActorhaAsync("maintenance", "off");
         await ProtectedOnAsync(B);
         await UntilAsync("the holds to end", async () => !await HasHoldAsync(B));
         await Site.DoAsync(B, "pvesr", "run", "--id", Job);
