@@ -114,7 +114,7 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
         screen = _tokens.Index().Aggregate(screen, (text, token) => text.Replace(token.Item, $"TOKEN{token.Index + 1}"));
         // The terminal itself echoes an answer that arrives before the program has begun to read.
         screen = screen.Replace($" {Description.Chassis.Password}", "").Replace("y\ny\n", "y\n");
-        return PrintedPassword().Replace(screen, "PASSWORD");
+        return PrintedPassword().Replace(PowerPolicyWarning().Replace(screen, ""), "PASSWORD");
 
         string Answer(string question)
         {
@@ -162,6 +162,10 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
         output.WriteLine(line);
         File.AppendAllText($"{Paths.Dir}.console", line + "\n");
     }
+
+    /// <summary>The tutorials ask for BMCs that are set to "always on". ipmi_sim has no such setting, and doctor warns of that.</summary>
+    [GeneratedRegex(@"warning +\w+: ipmi \S+ its power policy(?s:.*?)fix: .*\n|, fence-device\b|\bfence-device, ")]
+    private static partial Regex PowerPolicyWarning();
 
     [GeneratedRegex("^actorha (status|doctor|vm list|history|forecast)")]
     private static partial Regex ReadingCommand();
