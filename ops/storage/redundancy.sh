@@ -29,7 +29,7 @@ make_redundant() {
 
 redundancy_trials() {
   local before
-  on witness 'timeout 600 sh -c "until actorha status | grep -q ^lvm.*active; do sleep 2; done"'
+  on witness 'timeout 600 sh -c "until actorha status | grep -q ^lvm.*running; do sleep 2; done"'
   make_redundant
   before=$(run_on applejack 'pgrep -f qemu-system-x86_6[4]' </dev/null)
   on rainbowdash 'ip link set to-port2 down; dmsetup message san 0 fail_path /dev/sdb'
