@@ -90,6 +90,18 @@ public sealed class InitPlanTests : IDisposable
         Assert.Equal(feedFor is not null, said.Contains("With a direct cable", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("ha: shutdown_policy=migrate", Core.ShutdownPolicy.Migrate)]
+    [InlineData("keyboard: de", Core.ShutdownPolicy.Release)]
+    public void Proxmox_VEs_shutdown_policy_is_followed_with_its_warning_also_without_VMs(string line, Core.ShutdownPolicy policy)
+    {
+        WithNodes("ash 192.0.2.11", "elm 192.0.2.12");
+        _machine.With("/etc/pve/datacenter.cfg", $"{line}\n");
+        var plan = Make(new InitOptions { Witness = "witness=192.0.2.13", Fence = "watchdog", NoVms = true });
+        Assert.Equal(policy, plan.Config.Policies.Shutdown);
+        Assert.Equal(policy == Core.ShutdownPolicy.Migrate, plan.Notes.Any(note => note.Contains("a UPS must", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void A_watchdog_can_be_all_that_a_host_has()
     {

@@ -97,6 +97,13 @@ public sealed class ReplicationTests : IAsyncLifetime
     }
 
     [NeedsFact("bash")]
+    public async Task No_replica_is_rolled_back_for_a_start_that_this_host_has_refused_before()
+    {
+        _node.NoteFailedStart("Installed qemu-server (max feature level for 10.0 is pve0) is too old to run machine type");
+        await RefusedAsync(TakeOver, "would fail without the machine type (a start there has failed");
+    }
+
+    [NeedsFact("bash")]
     public async Task A_takeover_obeys_the_limits_of_its_step()
     {
         await RefusedAsync(TakeOver with { NotBefore = At(101) }, "too old");

@@ -131,6 +131,13 @@ internal sealed class ScriptedZfsNode
     public async Task<ReplicationAnswer> DoAsync(ReplicationStep step, int descriptions = 2) =>
         await (await AgentAsync(descriptions)).ReplicateAsync(Vm, new(1, step, Kind.Driver, Id), default);
 
+    /// <summary>Notes that a start of the VM has failed on this host with that output, as the driver does.</summary>
+    public void NoteFailedStart(string output)
+    {
+        var hardware = new ProxmoxHardware(new(At("pve"), new("hostb")), new() { Qm = At("qm"), HostRoot = _root });
+        new RefusedStarts(At("vms")).Note(new(Kind.Driver, Id), output, () => hardware.StartConditions(Id));
+    }
+
     public async Task HoldAsync() => await (await AgentAsync(2)).HoldDisksAsync(new(Kind.Driver, Id), default);
 
     public async Task EndHoldsAsync(bool isNeeded) => await (await AgentAsync(2)).EndHoldsAsync(id => isNeeded && id == Id, default);
