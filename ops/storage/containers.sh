@@ -36,7 +36,7 @@ start_proxmox() {
     printf '%s\n' "hostname: $kind" 'memory: 32' "rootfs: $kind:${volumes[$kind]}" 'mp0: /outside/out,mp=/out,shared=1' \
       >"$tree/nodes/applejack/lxc/${container[$kind]}.conf"
   done
-  printf '%s\n' 'name: uefi' 'memory: 32' 'bios: ovmf' 'efidisk0: nfs:303/vm-303-disk-0.raw' 'virtio0: nfs:303/vm-303-disk-1.raw' \
+  printf '%s\n' 'name: uefi' 'memory: 32' 'kvm: 0' 'bios: ovmf' 'efidisk0: nfs:303/vm-303-disk-0.raw' 'virtio0: nfs:303/vm-303-disk-1.raw' \
     >"$tree/nodes/applejack/qemu-server/303.conf"
   start_node applejack
   start_node rainbowdash
