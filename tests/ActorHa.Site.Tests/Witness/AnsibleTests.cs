@@ -24,6 +24,8 @@ public sealed class AnsibleTests(ITestOutputHelper output) : TutorialSiteTests(o
     public async Task The_role_sets_three_clean_systems_up_without_logging_a_secret_and_a_second_run_changes_nothing()
     {
         await PrepareAsync();
+        Assert.Contains("Without --check, this machine would run actorha init", await Controller.RunAsync($"{Playbook} --check"));
+        await Console.ShellAsync("pve1", "test ! -e /usr/bin/actorha");
         var log = await Controller.RunAsync(Playbook);
 
         var dashboardPassword = await Console.ShellAsync("pve1", "cat /root/actorha-dashboard.password");
