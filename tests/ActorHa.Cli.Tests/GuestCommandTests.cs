@@ -57,6 +57,20 @@ public sealed class GuestCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Add_waits_for_a_guest_that_was_just_created()
+    {
+        var asked = 0;
+        agent.Answers["GET /guests"] = (Func<HttpContext, Task>)(context =>
+        {
+            if (++asked == 3) Vm("105", "web");
+            return context.Response.WriteAsJsonAsync(new GuestListDto(guests), ApiContract.Json);
+        });
+        var (code, _, error) = await Run.Plain(agent, "vm", "add", "web", "--yes");
+        Assert.Equal((ExitCodes.Ok, "waiting up to 15 s for a host to list web\n"), (code, error));
+        Assert.Contains(new("web"), AppliedConfig.Vms.Keys);
+    }
+
+    [Fact]
     public async Task Config_set_changes_timers_and_policies_and_nothing_else()
     {
         Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "config", "set", "vms.mail.definition=103")).Code);

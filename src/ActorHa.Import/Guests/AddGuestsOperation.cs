@@ -14,6 +14,9 @@ internal sealed class AddGuestsOperation(IOperatorSession session)
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250), AdoptedWithin = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan ProtectedWithin = TimeSpan.FromSeconds(5);
 
+    /// <summary>A host lists its guests every 10 s.</summary>
+    private static readonly TimeSpan ListedWithin = TimeSpan.FromSeconds(15);
+
     private readonly Dictionary<ListedGuestDto, List<string>> _warnings = [];
     private bool _hasRefused;
 
@@ -23,8 +26,8 @@ internal sealed class AddGuestsOperation(IOperatorSession session)
     /// <summary>Adds the guests that these words name; without words, all that are not ignored.</summary>
     public async Task<ConfigChangeOutcome> RunAsync(IReadOnlyList<string> words)
     {
+        var all = await AwaitGuestsAsync(words);
         var current = await CurrentConfig.GetAsync(session);
-        var all = await session.GetGuestsAsync();
         var wanted = words.Count > 0
             ? GuestLookup.Named(all, words, managed: false)
             : [.. all.Where(guest => guest is { Managed: false, Protection: GuestProtection.Unprotected })];
@@ -50,6 +53,19 @@ internal sealed class AddGuestsOperation(IOperatorSession session)
             ? await ApplyAsync(current, import, text, names)
             : ConfigChangeOutcome.Done;
         return outcome == ConfigChangeOutcome.Done && _hasRefused ? ConfigChangeOutcome.Refused : outcome;
+    }
+
+    /// <summary>Lists all guests, once the named ones are among them or their time is up.</summary>
+    private async Task<IReadOnlyList<ListedGuestDto>> AwaitGuestsAsync(IReadOnlyList<string> words)
+    {
+        for (var waited = TimeSpan.Zero; ; waited += Pause)
+        {
+            var all = await session.GetGuestsAsync();
+            if (GuestLookup.Unknown(all, words) is not [var missing, ..] || waited >= ListedWithin) return all;
+            if (waited == TimeSpan.Zero)
+                session.PrintError(PlainText.Of($"waiting up to {ListedWithin.TotalSeconds:0} s for a host to list {missing}"));
+            await session.DelayAsync(Pause);
+        }
     }
 
     private bool Check(GuestImport import, ListedGuestDto guest, GuestFilesDto files)

@@ -12,9 +12,7 @@ internal static class GuestLookup
     /// <exception cref="InvalidChangeException">An argument matches no guest, or several.</exception>
     public static List<ListedGuestDto> Named(IReadOnlyList<ListedGuestDto> guests, IEnumerable<string> words, bool managed)
     {
-        var byWord = guests
-            .SelectMany(guest => new[] { guest.Name, guest.Alias ?? guest.Name, guest.Id, guest.Key }.Select(word => (word, guest)))
-            .ToLookup(each => each.word, each => each.guest, StringComparer.OrdinalIgnoreCase);
+        var byWord = ByWord(guests);
         return [.. words.Select(word => One(word, [.. byWord[word].Distinct()])).Distinct()];
 
         ListedGuestDto One(string word, List<ListedGuestDto> fitting)
@@ -26,4 +24,15 @@ internal static class GuestLookup
                 : $"{word} names several guests: use one of {string.Join(", ", fitting.Select(guest => guest.Key))}"));
         }
     }
+
+    /// <summary>The words that match no guest.</summary>
+    public static List<string> Unknown(IReadOnlyList<ListedGuestDto> guests, IEnumerable<string> words)
+    {
+        var byWord = ByWord(guests);
+        return [.. words.Where(word => !byWord.Contains(word))];
+    }
+
+    private static ILookup<string, ListedGuestDto> ByWord(IReadOnlyList<ListedGuestDto> guests) => guests
+        .SelectMany(guest => new[] { guest.Name, guest.Alias ?? guest.Name, guest.Id, guest.Key }.Select(word => (word, guest)))
+        .ToLookup(each => each.word, each => each.guest, StringComparer.OrdinalIgnoreCase);
 }
