@@ -62,6 +62,8 @@ internal sealed class GracefulStop(AgentContext agent, ClusterSystemHost cluster
 
     private async Task<CommandResult> IssueAsync(Command command)
     {
+        // An agent that has not read the journal keeps a command waiting until its timeout.
+        if (agent.ReadModel.Now is not { View.Quorate: true }) return new(false, "not quorate, so the stop is not announced");
         try
         {
             return await agent.Commands.IssueAsync(command);
