@@ -74,11 +74,11 @@ public sealed class AgentClient(string socket, TimeSpan requestTimeout)
         }
         catch (IOException e)
         {
-            throw new NoAnswerException($"the connection to the agent was lost: {e.Message}{outcomeHint}", e);
+            throw new NoAnswerException($"the connection to the agent was lost{outcomeHint}", e);
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
-            throw new NoAnswerException($"the agent's answer cannot be read (another version?): {e.Message}{outcomeHint}", e);
+            throw new NoAnswerException($"the agent's answer cannot be read (another version?){outcomeHint}", e);
         }
     }
 

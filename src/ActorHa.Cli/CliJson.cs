@@ -30,6 +30,7 @@ public static class CliJson
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(StatusDto))]
 [JsonSerializable(typeof(SiteDto))]
+[JsonSerializable(typeof(ForecastDto))]
 [JsonSerializable(typeof(ApiProblem))]
 [JsonSerializable(typeof(FencePeerCommand))]
 [JsonSerializable(typeof(CommandResult))]

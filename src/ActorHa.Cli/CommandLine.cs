@@ -184,7 +184,8 @@ public sealed class CommandLine
             {
                 var name = parsed.GetRequiredValue(host);
                 var question = action == PowerAction.Off ? $"Cut the power of {name}, and everything running on it?" : $"Switch {name} on?";
-                if (!parsed.GetValue(yes) && action == PowerAction.Off) await Guests.GuestList.WarnOfUnmanagedAsync(call, name);
+                if (!parsed.GetValue(yes) && action == PowerAction.Off) await PowerWarnings.OfPowerOffAsync(call, name);
+                if (action == PowerAction.On) await PowerWarnings.OfPowerOnAsync(call, name);
                 var order = new PowerCommand(name, action, _terminal.Operator, action == PowerAction.Off && parsed.GetValue(force));
                 if (!parsed.GetValue(yes) && await call.ConfirmAsync(ApiContract.Power, order, question) is { } end) return end;
                 return await call.TellAsync(await call.PostWhenPossibleAsync(ApiContract.Power, order));
@@ -225,7 +226,7 @@ public sealed class CommandLine
             var question = parsed.GetValue(watchdog)
                 ? $"Let the watchdog of {name} reset it, without a shutdown?"
                 : $"Cut the power of {name} and switch it on again?";
-            if (!parsed.GetValue(yes)) await Guests.GuestList.WarnOfUnmanagedAsync(call, name);
+            if (!parsed.GetValue(yes)) await PowerWarnings.OfPowerOffAsync(call, name);
             var path = parsed.GetValue(watchdog) ? ApiContract.WatchdogDrill : ApiContract.FenceDrill;
             var order = new FenceDrillCommand(name, _terminal.Operator) { Force = parsed.GetValue(force) };
             if (!parsed.GetValue(yes) && await call.ConfirmAsync(path, order, question) is { } end) return end;
@@ -294,8 +295,7 @@ public sealed class CommandLine
                 $"the output cannot be written: {failure.Message}; {MayBeTaken}"),
             OperationCanceledException => (ExitCodes.NoAnswer, $"interrupted; {MayBeTaken}"),
             // The answer lacks required fields: another program owns the socket, or the agent's version is incompatible.
-            _ => (ExitCodes.NoAnswer,
-                $"the agent's answer cannot be understood ({failure.GetType().Name}: {Terminal.Plain(failure.Message)}); {MayBeTaken}"),
+            _ => (ExitCodes.NoAnswer, $"the agent's answer cannot be understood (internal error {failure.GetType().Name}); {MayBeTaken}"),
         };
         try
         {

@@ -35,7 +35,8 @@ public static class ExitCodes
              status: a VM that should be running is lost, waiting or failed
              status: one of these alarms is active: cluster-stopped, degraded, etcd-silent, failover-would-fail,
                guest-failed, guest-stands-still, guest-unchecked, guest-unreachable, large-packets, local-disk, no-host-left,
-               no-tolerance, not-signed, read-only, replication, storage-lost, vm-destroyed, vm-disks, vm-outside, vm-search
+               no-tolerance, not-signed, proxmox-quorum, read-only, replication, storage-lost, vm-destroyed, vm-disks, vm-outside,
+               vm-search
              forecast: a VM would stay down, or the cluster is in observe mode
              cluster stop: a VM has not stopped
              standby on --wait: a guest stays on the host

@@ -200,6 +200,9 @@ public enum AlarmKind
     /// <summary>A bond has a dead port, or a guest's multipath device a dead path.</summary>
     RedundancyLost,
 
+    /// <summary>Proxmox VE has no quorum on a running host, or has it only without its QDevice.</summary>
+    ProxmoxQuorum,
+
     /// <summary>An alarm that has no runbook of its own.</summary>
     Other,
 }
@@ -231,5 +234,5 @@ public static class AlarmKinds
         or AlarmKind.FailoverWouldFail or AlarmKind.LocalDisk or AlarmKind.VmDisks or AlarmKind.VmSearch or AlarmKind.NoHostLeft
         or AlarmKind.ClusterStopped or AlarmKind.VmOutside or AlarmKind.VmDestroyed or AlarmKind.Replication or AlarmKind.NotSigned
         or AlarmKind.NoTolerance or AlarmKind.LargePackets or AlarmKind.EtcdSilent or AlarmKind.ReadOnly or AlarmKind.Degraded
-        or AlarmKind.GuestUnreachable;
+        or AlarmKind.GuestUnreachable or AlarmKind.ProxmoxQuorum;
 }

@@ -128,29 +128,6 @@ public static class ClusterDecider
         return s.IsStopped ? Modes.Stopped : Modes.Normal;
     }
 
-    /// <summary>What a lost quorum does to the running VMs.</summary>
-    private static string FateOfRunningVms(ClusterState s, View v)
-    {
-        foreach (var (host, h) in s.Derived.Configured.OrderBy(other => other.Host != v.Self))
-        {
-            if (h is not { Watchdog: { } armed, IsLiving: true }) continue;
-            var reset = $"resets it with its VMs after {Spans.Of(armed.FeedFor + armed.Timeout)} without a majority";
-            return $"and the watchdog of {host} {reset}{(armed.OtherHosts.IsEmpty ? "" : ", unless all hosts hear each other")}";
-        }
-        var suspended = string.Join(", ", DataWarnings.Suspended(v));
-        return suspended.Length == 0 ? "running VMs keep running" : $"and DRBD has suspended the writes of {suspended}";
-    }
-
-    /// <summary>Advice for a member that is not quorate.</summary>
-    private static string WayBack(ClusterState s, View v)
-    {
-        if (v.NotQuorateSince is null) return "a majority accepts its writes, but its reads of the journal are stale";
-        if (v.Full) return "etcd is full and rejects writes: compact it, defragment it and disarm its alarm";
-        // A host that ActorHa powered off may be the missing vote (docs/cases.md, 16).
-        var off = s.Hosts.Where(h => h.Value.SwitchedOff is not null).Select(h => $", or actorha power on {h.Key}").FirstOrDefault();
-        return $"actorha status shows the state of each etcd member{off}";
-    }
-
     /// <summary>This member's next entry, if any, and all current refusals.</summary>
     public static Findings Decide(ClusterState s, View v) => Decide(s, v, Rules);
 
@@ -162,11 +139,7 @@ public static class ClusterDecider
             return new(
                 null,
                 [new(v.Self.Value, "no configuration has been applied yet: run actorha config apply FILE", AlarmKind.NoConfiguration)]);
-        if (!v.Quorate)
-        {
-            var because = $"not quorate: no fencing and no VM starts, {FateOfRunningVms(s, v)}; {WayBack(s, v)}";
-            return new(null, [new(v.Self.Value, because, v.Full ? AlarmKind.EtcdFull : AlarmKind.NotQuorate)]);
-        }
+        if (!v.Quorate) return new(null, [LostMajority.Alarm(s, v)]);
         if (Membership.WhyNoMember(s, v) is { } stranger) return new(null, [stranger]);
         if (MemberRules.OtherMachine(s, v) is { } other) return new(null, [new(v.Self.Value, other, AlarmKind.TwoOfOneName)]);
         var mode = ModeOf(s);

@@ -28,6 +28,9 @@ public interface IDashboardSource
 /// <param name="Forecast">The forecast that <c>actorha forecast</c> shows.</param>
 public sealed record DashboardSnapshot(StatusDto Status, ForecastDto Forecast)
 {
+    /// <summary>The sentences with which the overview begins.</summary>
+    public StatusHeadline Headline => StatusHeadline.Of(Status, Forecast);
+
     /// <summary>The agent's version.</summary>
     public string Version { get; init; } = "";
 

@@ -9,6 +9,10 @@ public interface IHasQuorumDevice
     /// <exception cref="IOException">That is not known.</exception>
     Task<(DeviceVote Vote, bool IsMissing)> LookAtDeviceAsync(CancellationToken cancel);
 
+    /// <summary>Whether the hypervisor has its own quorum here; null where it has no such thing. It runs no program.</summary>
+    /// <exception cref="IOException">That is not known.</exception>
+    Task<bool?> HasQuorumAsync(CancellationToken cancel) => Task.FromResult<bool?>(null);
+
     /// <summary>Gives a lowered vote back if another node or the device has returned. Call it every few seconds meanwhile.</summary>
     /// <param name="isOtherHostRunning">Another host runs again, whether the hypervisor sees it or not.</param>
     /// <param name="cancel">Ends the waiting.</param>

@@ -129,7 +129,7 @@ public sealed class EtcdAdmin : IDisposable
         const X509ChainStatusFlags unknown = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
         HasMetOtherAuthority |= chain?.ChainStatus.Any(link => (link.Status & unknown) != 0) == true;
         if (errors != SslPolicyErrors.None)
-            throw new HttpRequestException($"its certificate is refused: {errors} {chain?.ChainStatus.FirstOrDefault().StatusInformation}");
+            throw new SetupException($"its certificate is refused: {errors} {chain?.ChainStatus.FirstOrDefault().StatusInformation}");
         return ExpectedName is null || ((X509Certificate2)shown!).MatchesHostname(ExpectedName, allowWildcards: false);
     }
 
@@ -179,7 +179,7 @@ public sealed class EtcdAdmin : IDisposable
         // HttpClient does not wrap the error of a connection that is reset as soon as it is made.
         catch (Exception e) when (e is HttpRequestException or SocketException or JsonException)
         {
-            throw new SetupException(e.GetBaseException().Message, e);
+            throw new SetupException(FailureText.OfConnection(e), e);
         }
         catch (OperationCanceledException e) when (!cancel.IsCancellationRequested)
         {

@@ -20,7 +20,7 @@ public sealed class MemberReportTests
     ], [new("not-in-site", "rainbowdash lives and is not in the site's cluster for 70 s: TCP 192.0.2.12:7411 does not answer")]);
 
     [Fact]
-    public async Task Status_shows_the_report_of_each_member()
+    public async Task Status_lists_each_member_once_and_adds_what_is_unusual_in_its_report()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well;
@@ -28,14 +28,14 @@ public sealed class MemberReportTests
         var (code, text, _) = await Run.Plain(agent, "status");
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains("""
-            MEMBER       AGENT  UPTIME  HEARS FROM       DISK LATENCY  RUNNING VMS
-            applejack    0.2.0  3h05m   all              1.2ms         mail, lists
-            rainbowdash  0.1.0  -       -                -             no response: version
-                                                                       0.1.0 has no word for
-                                                                       others
-            witness      0.2.0  1m      not rainbowdash  140ms         -
+            versions: applejack 0.2.0, rainbowdash 0.1.0, witness 0.2.0
+            applejack reports a process of lists
+            no response from rainbowdash: version 0.1.0 has no word for others
+            witness does not hear rainbowdash
+            the disk of witness needs 140 ms for a sync
             the certificate of witness expires in 3d
             """.ReplaceLineEndings("\n"), string.Join('\n', text.Split('\n').Select(l => l.TrimEnd())), StringComparison.Ordinal);
+        Assert.Single(text.Split('\n'), line => line.StartsWith("MEMBER", StringComparison.Ordinal));
         Assert.Contains("ALARM not-in-site: rainbowdash lives", text, StringComparison.Ordinal);
     }
 

@@ -68,6 +68,9 @@ public sealed class StatusTests
         var (code, text, _) = await Run.Plain(agent, "status");
         Assert.Equal(ExitCodes.NeedsAttention, code);
         AssertPage("""
+            Unknown.
+            rainbowdash has no quorum.
+
             ppnrw, seen by rainbowdash (host): configuration 7
             NO QUORUM: no write was accepted for 9 s
             MAINTENANCE: nothing is started, stopped or fenced, for 1h40m more

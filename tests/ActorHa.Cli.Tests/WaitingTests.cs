@@ -69,7 +69,7 @@ public sealed class WaitingTests
         var report = new OwnWordDto("0.6.0", 0, [], [], null, null, []) { Findings = [.. findings] };
         var output = new StringWriter();
         var status = Samples.Well with { Site = new(true, "", [new("pve2", "0.6.0", "", report)], []) };
-        Views.StatusView.Print(new() { Out = output, Error = output, In = TextReader.Null, Width = 200 }, status);
+        Views.StatusView.Print(new() { Out = output, Error = output, In = TextReader.Null, Width = 200 }, status, headline: null);
         Assert.Matches("pve2: an update is unfinished .* actorha cluster update on pve2", output.ToString());
     }
 

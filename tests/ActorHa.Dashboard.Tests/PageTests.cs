@@ -55,7 +55,7 @@ public sealed class PageTests
     public void An_ignored_guest_is_no_finding()
     {
         var picture = WithFirstHost(Pictures.Healthy(), host => host with { Unmanaged = [Web with { Ignored = true }] });
-        Assert.Equal(("Yes", "All protected VMs would be back in 0.6 s."), (OverviewHeadline.Of(picture).Word, OverviewHeadline.Of(picture).Sentence));
+        Assert.Equal(("Yes", "All protected VMs would be back in 0.6 s."), (picture.Headline.Word, picture.Headline.Sentence));
         Assert.Contains("actorha_host_unprotected_guests{host=\"pve1\"} 0", Encoding.UTF8.GetString(ClusterMetrics.Export(picture)));
     }
 

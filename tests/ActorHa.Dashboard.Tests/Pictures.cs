@@ -79,11 +79,11 @@ internal static class Pictures
         {
             Situation = new("pve1", "3 VMs are down", $"pve1 has stopped responding. {Silent}.", "actorha fence confirm pve1", true),
             Members = [members[0] with { Verdict = "silent", Closed = true, Protection = new(false, "", 5) }, .. members.Skip(1)],
-            Alarms = [new("not-proven-off", Silent) { Subject = "pve1" }, new("disk-full", "the disk of witness is full")],
+            Alarms = [new("not-proven-off", Silent) { Folded = true }, new("disk-full", "the disk of witness is full")],
             Refusals = [new("pve1", Silent)],
             Vms = vms,
         };
-        FindingDto[] findings = [new("member", "pve1", true, Silent, ""), new("fencing", "pve1", true, Silent, ""), .. picture.Findings];
+        FindingDto[] findings = [new("fencing", "pve1", true, Silent, "") { Folded = true }, .. picture.Findings];
         return picture with { Status = status, Guests = [.. vms.Select(Listed)], Findings = findings };
     }
 

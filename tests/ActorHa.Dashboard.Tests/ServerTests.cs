@@ -22,14 +22,14 @@ public sealed class ServerTests
             { "a BMC", First(host => host with { Caveat = "it dies with its host" }), "After a crash or a hang, yes" },
             { "it starts", well with { Status = well.Status with { Starting = true, Quorate = false } }, "Starting" },
             { "a VM is down already", Pictures.Troubled(), "No" },
-            { "observe mode", well with { Forecast = well.Forecast with { Observing = true } }, "No" },
+            { "observe mode", well with { Status = well.Status with { Observing = true } }, "No" },
             { "no quorum", well with { Status = well.Status with { Quorate = false } }, "Unknown" },
         };
     }
 
     [Fact]
     public void The_first_glance_says_whether_everything_would_come_back() =>
-        Assert.All(Answers(), row => Assert.Equal((row[0], row[2]), (row[0], OverviewHeadline.Of((DashboardSnapshot)row[1]).Word)));
+        Assert.All(Answers(), row => Assert.Equal((row[0], row[2]), (row[0], ((DashboardSnapshot)row[1]).Headline.Word)));
 
     [Fact]
     public async Task A_timeline_ends_when_the_guest_answers_for_each_VM_whose_answer_is_known()

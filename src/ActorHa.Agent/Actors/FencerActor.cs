@@ -137,7 +137,7 @@ public sealed class FencerActor(
         var asked = Now;
         Pipe(
             async cancel => Answer(await plugs.ReadAsync(host, level, Timeout, cancel)),
-            failure => Answer(PowerReading.Unknown(failure.Message)));
+            why => Answer(PowerReading.Unknown(why)));
 
         FenceExecutorInput Answer(PowerReading reading) => new(toMessage(new PowerRead(asked, reading, level)));
     }
@@ -146,7 +146,7 @@ public sealed class FencerActor(
     {
         Pipe(
             async cancel => Answer(await plugs.CheckAsync(host, check.Fingerprint, check.IsHostHeard, Timeout, Now, cancel)),
-            failure => Answer(new Protection(false, false, check.Fingerprint, failure.Message, Now)));
+            why => Answer(new Protection(false, false, check.Fingerprint, why, Now)));
 
         static FenceExecutorInput Answer(Protection protection) => new(new ProtectionChecked(protection));
     }
@@ -157,8 +157,7 @@ public sealed class FencerActor(
         _nextCheck = After(after, new FenceExecutorInput(new ProtectionCheckDue()));
     }
 
-    private static FenceExecutorInput Unanswered(Exception failure) =>
-        new(new PowerCommandEnded(Answered: false, Refused: false, failure.Message));
+    private static FenceExecutorInput Unanswered(string why) => new(new PowerCommandEnded(Answered: false, Refused: false, why));
 
     private static TimeSpan Jitter(TimeSpan period) => period * (0.8 + (Random.Shared.NextDouble() * 0.4));
 }

@@ -194,7 +194,7 @@ public sealed class HostWatcherActor(
         if (!_scan.TryBegin()) return;
         _scanDeadline = After(ScanTimeout, new VmScanOverdue());
         var asked = Now;
-        Pipe(cancel => ScanAsync(asked, cancel), failure => new ScanFailed(failure.Message));
+        Pipe(cancel => ScanAsync(asked, cancel), why => new ScanFailed(why));
     }
 
     private async Task<HostWatcherMessage> ScanAsync(Instant asked, CancellationToken cancel)
@@ -234,7 +234,7 @@ public sealed class HostWatcherActor(
     private void Kill(IEnumerable<VmName> vms, KillAllVmProcesses order)
     {
         foreach (var vm in vms.Except(order.Spared))
-            Pipe(_ => KillAsync(vm), failure => new HypervisorFailed(failure.Message));
+            Pipe(_ => KillAsync(vm), why => new HypervisorFailed(why));
     }
 
     private async Task<HostWatcherMessage> KillAsync(VmName vm)
@@ -274,5 +274,5 @@ public sealed class HostWatcherActor(
 
     private void AwaitNextEvent() => Pipe(
         async cancel => new HypervisorEventReceived(await hypervisor.Notices.ReadAsync(cancel)),
-        failure => new HypervisorFailed($"no more hypervisor events: {failure.Message}"));
+        why => new HypervisorFailed($"no more hypervisor events: {why}"));
 }

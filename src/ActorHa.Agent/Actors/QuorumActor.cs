@@ -77,7 +77,10 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies p
         parts.Gate.Follow(engine.View.Self, engine.HasRead ? engine.State : null);
 
         // Publish before any order, because the driver that executes it asks the read model what it may do to the storage.
-        var snapshot = new DecisionSnapshot(engine.State, engine.Head, engine.Newest, engine.View, engine.Refusals, engine.ReadOnly);
+        var snapshot = new DecisionSnapshot(engine.State, engine.Head, engine.Newest, engine.View, engine.Refusals, engine.ReadOnly)
+        {
+            IsSuperseded = engine.IsSuperseded,
+        };
         if (effects.Any(effect => effect is OrdersChanged)) Publish(snapshot);
 
         // A long journal is read a thousand entries at a time. Their intermediate states would fill the workers' mailboxes, and the
@@ -95,14 +98,13 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies p
         parts.OnLoopRan(Now);
     }
 
-    private void Publish(DecisionSnapshot snapshot) => parts.ClusterReadModel.Publish(snapshot, hasRead: !_isReplaying);
+    private void Publish(DecisionSnapshot snapshot) =>
+        parts.ClusterReadModel.Publish(snapshot, hasRead: !_isReplaying || engine.ReadOnly is not null);
 
     /// <summary>Logs one line for all replayed entries. Logging each of them at every start would bury the new ones.</summary>
     private void NoteEndOfReplay()
     {
-        if (!_isReplaying) return;
-        var hasEnded = engine.HasRead || engine.ReadOnly is not null;
-        if (!hasEnded) return;
+        if (!_isReplaying || !engine.HasRead) return;
         _isReplaying = false;
         if (_replayedEntries > 0) QuorumLog.HasRead(log, _replayedEntries, engine.Head.Index);
     }
@@ -124,16 +126,16 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies p
                 BeginAppend(append);
                 break;
             case ReadTail read:
-                Pipe(cancel => ReadTailAsync(read, cancel), failure => new TailFailed(failure.Message));
+                Pipe(cancel => ReadTailAsync(read, cancel), why => new TailFailed(why));
                 break;
             case ReadCheckpoint read:
-                Pipe(cancel => ReadCheckpointAsync(read.From, cancel), failure => new TailFailed(failure.Message));
+                Pipe(cancel => ReadCheckpointAsync(read.From, cancel), why => new TailFailed(why));
                 break;
             case StoreCheckpoint checkpoint:
                 BeginCheckpoint(checkpoint);
                 break;
             case SendQuorumProbe pulse:
-                Pipe(cancel => PulseAsync(pulse, cancel), failure => new QuorumProbeSettled(pulse.Sent, false, failure.Message));
+                Pipe(cancel => PulseAsync(pulse, cancel), why => new QuorumProbeSettled(pulse.Sent, false, why));
                 break;
             case HoldWatchdog watchdog:
                 parts.WorkerActors.OrderWatchdog(watchdog.Order);
@@ -169,13 +171,13 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies p
     {
         // The stamps must precede the commit, from which other members count how long our power-off commands can take effect.
         foreach (var host in append.Stamps) parts.WorkerActors.StampPlugs(host);
-        Pipe(cancel => AppendAsync(append, cancel), failure => new AppendSettled(AppendFate.Unknown, failure.Message));
+        Pipe(cancel => AppendAsync(append, cancel), why => new AppendSettled(AppendFate.Unknown, why));
     }
 
     private void BeginCheckpoint(StoreCheckpoint checkpoint)
     {
         if (parts.Checkpoints is not { } store) return;
-        Pipe(cancel => Task.Run(() => StoreAsync(store, checkpoint, cancel), cancel), failure => NotStored(checkpoint, failure));
+        Pipe(cancel => Task.Run(() => StoreAsync(store, checkpoint, cancel), cancel), why => NotStored(checkpoint, why));
     }
 
     private void DistributeState(StateChanged changed)
@@ -234,9 +236,9 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies p
         return new JournalWoken();
     }
 
-    private JournalWoken NotStored(StoreCheckpoint checkpoint, Exception failure)
+    private JournalWoken NotStored(StoreCheckpoint checkpoint, string why)
     {
-        QuorumLog.CheckpointFailed(log, checkpoint.Head.Index, failure.Message);
+        QuorumLog.CheckpointFailed(log, checkpoint.Head.Index, why);
         return new JournalWoken();
     }
 

@@ -80,15 +80,15 @@ public sealed class VmSupervisorActor(
                     break;
                 // These three calls ignore the cancellation token: once begun, they are finished even if the actor stops.
                 case StartVm start:
-                    Pipe(_ => StartAsync(start), failure => new VmStarted(start.Epoch, false, 0, failure.Message));
+                    Pipe(_ => StartAsync(start), why => new VmStarted(start.Epoch, false, 0, why));
                     break;
                 case ReplicateVm replication:
                     Pipe(
                         _ => ReplicateAsync(replication.Order),
-                        failure => new VmReplicated(replication.Order.Index, new(failure.Message)));
+                        why => new VmReplicated(replication.Order.Index, new(why)));
                     break;
                 case StopVm stop:
-                    Pipe(_ => StopAsync(stop), failure => new VmStopped(false, failure.Message));
+                    Pipe(_ => StopAsync(stop), why => new VmStopped(false, why));
                     break;
             }
         }
@@ -108,7 +108,7 @@ public sealed class VmSupervisorActor(
         // The driver is called on the actor's thread, so that it gets the steps in order. The call does not block.
         var answer = hypervisor.MigrateAsync(vm, order);
         VmMigrated Answer(MigrationAnswer result) => new(order.Id, order.Step!.Value, result);
-        Pipe(async _ => Answer(await answer), failure => Answer(new(MigrationOutcome.Failed, failure.Message)));
+        Pipe(async _ => Answer(await answer), why => Answer(new(MigrationOutcome.Failed, why)));
     }
 
     private async Task<VmMessage> ReplicateAsync(ReplicationOrder order) =>

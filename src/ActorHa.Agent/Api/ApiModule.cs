@@ -8,6 +8,7 @@ using ActorHa.Agent.Modules;
 using ActorHa.Agent.Notifications;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Watching;
+using ActorHa.Core;
 using ActorHa.Ports;
 using ActorHa.Ports.Api;
 
@@ -22,7 +23,7 @@ public sealed class ApiModule : IAsyncDisposable
     /// <summary>Registers the routes. Nothing listens before <see cref="StartAsync"/>.</summary>
     public ApiModule(
         AgentContext agent, HeartbeatModule heartbeats, MonitorModule monitors, HistoryModule history, ClusterModule cluster,
-        NotificationModule notifications, ForecastModule forecasts, Guests.GuestModule guests)
+        NotificationModule notifications, ForecastModule forecasts, Guests.GuestModule guests, Setup.SetupModule setup)
     {
         _agent = agent;
         var (who, model) = (agent.Who, agent.ReadModel);
@@ -31,6 +32,9 @@ public sealed class ApiModule : IAsyncDisposable
             {
                 Uptime = () => cluster.LocalStatus.Uptime,
                 WhyExcluded = agent.Parts.WhyExcluded,
+                Reached = () => Reached(heartbeats, monitors.Etcd),
+                IsRevoked = () => setup.IsRevoked,
+                ProxmoxQuorumOn = monitors.PeerAlarms.ProxmoxQuorumOn,
                 WhyNobodyAnswers = () => monitors.Certificates.WhyNobodyAnswers,
                 Stores = () => agent.Parts.Figures.Members,
                 IsPaused = monitors.PeerAlarms.IsPaused,
@@ -42,7 +46,7 @@ public sealed class ApiModule : IAsyncDisposable
             IssueCommand = cluster.Forwarder.IssueAsync,
             AskHistory = history.Forwarder.AnswerAsync,
         };
-        notifications.BeginWith(() => page.Build().Situation?.Text);
+        notifications.BeginWith(() => page.Build().Situation);
         _server.MapGet(ApiContract.Site, cluster.Members.GatherAsync);
         _server.MapGet(ApiContract.Forecast, forecasts.AnswerAsync);
         guests.Map(_server, page);
@@ -80,4 +84,10 @@ public sealed class ApiModule : IAsyncDisposable
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _server.DisposeAsync();
+
+    private Dictionary<MemberName, bool> Reached(HeartbeatModule heartbeats, EtcdHealthMonitor etcd)
+    {
+        var reached = etcd.Voters.Except(etcd.Unreached).Concat(heartbeats.Thread.Senders).ToHashSet();
+        return _agent.Settings.Peers.Keys.ToDictionary(peer => peer, reached.Contains);
+    }
 }

@@ -111,7 +111,17 @@ public sealed class ApiServer : IAsyncDisposable
     /// <summary>Adds a GET route with query parameters. A null result gives status 404.</summary>
     public void MapGet<T>(string path, Func<IQueryCollection, Task<T?>> look) where T : class =>
         _app.MapGet(path, async (HttpRequest request) =>
-        await look(request.Query) is { } found ? Json(found) : Problem(StatusCodes.Status404NotFound, $"{path} has no such entry"));
+        {
+            try
+            {
+                if (await look(request.Query) is { } found) return Json(found);
+                return Problem(StatusCodes.Status404NotFound, $"{path} has no such entry");
+            }
+            catch (RefusedQueryException e)
+            {
+                return Problem(e.Status, e.Message);
+            }
+        });
 
     /// <summary>Adds a POST route for a command. Call it before <see cref="StartAsync"/>.</summary>
     public void MapPost<TBody>(string path, Func<TBody, Task<CommandResult>> order) => MapPost<TBody, CommandResult>(path, order);
@@ -158,7 +168,7 @@ public sealed class ApiServer : IAsyncDisposable
         {
             ApiLog.Failed(log, e, context.Request.Path);
             context.Response.StatusCode = StatusCodes.Status500InternalServerError;
-            await context.Response.WriteAsJsonAsync(new ApiProblem($"internal error in the agent: {e.Message}"), ApiContract.Json);
+            await context.Response.WriteAsJsonAsync(new ApiProblem(FailureText.Of(e)), ApiContract.Json);
         }
     }
 }

@@ -14,6 +14,9 @@ namespace ActorHa.Agent.Api;
 internal sealed class MemberStatusMapper(
     ClusterState s, View v, ClusterReadModel readModel, IReadOnlyDictionary<MemberName, StoreFigures> stores)
 {
+    /// <summary>The state of Proxmox VE's quorum, as a host reports it.</summary>
+    public Func<MemberName, string?> ProxmoxQuorumOn { get; init; } = _ => null;
+
     /// <summary>Hosts and witnesses, by name.</summary>
     public IEnumerable<MemberDto> All => s.Config.Hosts.Keys.Concat(s.Config.Witnesses).Order().Select(Of);
 
@@ -51,11 +54,23 @@ internal sealed class MemberStatusMapper(
             Standby: h.Standby,
             SyncMs: stores.TryGetValue(name, out var store) ? Math.Round(store.Sync.TotalMilliseconds, 1) : null,
             Off: isHost && !h.IsLiving && h.Joined > Incarnation.None,
-            FenceRequest: FenceRequestStatusMapper.Of(h, readModel.When))
+            FenceRequest: FenceRequest(h))
         {
             Excluded = LostMembers.Of(s).Contains(name),
             Unmanaged = Unmanaged(name) is { Count: > 0 } guests ? guests : null,
+            ProxmoxQuorum = self || peer.IsHeard ? ProxmoxQuorum(name) : null,
         };
+    }
+
+    /// <summary>A host of 0.6.0 reports no state, but records a lowered vote.</summary>
+    private string? ProxmoxQuorum(MemberName host) =>
+        ProxmoxQuorumOn(host) ?? (HypervisorQuorum.LoweredBy(s, v) == host ? ProxmoxQuorumText.Lowered : null);
+
+    private FenceRequestDto? FenceRequest(HostState h)
+    {
+        var request = FenceRequestStatusMapper.Of(h, readModel.When);
+        if (request is null || v.Quorate) return request;
+        return request with { Detail = $"its fence is open, and {v.Self} takes no part in it without a majority" };
     }
 
     private List<UnmanagedGuestDto> Unmanaged(MemberName host) =>

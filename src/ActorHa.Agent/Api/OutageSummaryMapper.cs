@@ -1,6 +1,7 @@
 using ActorHa.Agent.Quorum;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
+using static ActorHa.Agent.Api.SituationMapper;
 using VmState = ActorHa.Ports.Api.VmState;
 
 namespace ActorHa.Agent.Api;
@@ -9,13 +10,11 @@ namespace ActorHa.Agent.Api;
 internal sealed class OutageSummaryMapper(
     ClusterState s, View v, IReadOnlyList<Refusal> refusals, ClusterReadModel readModel, StatusDto status)
 {
-    /// <summary>Null while all hosts are there, and without a quorum, when this member cannot know.</summary>
-    public SituationDto? Situation => status.Quorate && !s.IsObserving
-        ? status.Members.Where(member => member.Role == "host").Select(Of).OrderByDescending(each => each?.AreGuestsDown).FirstOrDefault()
-        : null;
-
-    private static string Count(List<string> vms, string one, string several) =>
-        vms.Count == 1 ? $"{vms[0]} {one}" : $"{vms.Count} VMs {several}";
+    /// <summary>Null while all hosts are there.</summary>
+    public SituationDto? Situation => status.Members.Where(member => member.Role == "host")
+        .Select(host => s.IsObserving ? Observed(host) : Of(host))
+        .OrderByDescending(each => each?.AreGuestsDown)
+        .FirstOrDefault();
 
     private SituationDto? Of(MemberDto host)
     {
@@ -25,13 +24,32 @@ internal sealed class OutageSummaryMapper(
         if (lost.Count > 0)
         {
             var (outlook, command) = Outlook(name);
-            var detail = $"{name} has stopped responding, with {UnprotectedGuests.List(lost)} on it. {outlook}";
-            return new(host.Name, Count(lost, "is down", "are down"), detail, command, AreGuestsDown: true);
+            return Lost(host, lost, outlook, command);
         }
-        if (host.FenceRequest is { } request) return new(host.Name, $"{name} is being fenced", $"{name}: {request.Detail}.", null, false);
+        if (host.FenceRequest is { } request)
+            return new SituationDto(host.Name, $"{name} is being fenced", $"{name}: {request.Detail}.", null, false)
+                .About(SituationKind.HostLost, host.Name);
         if (host.Verdict == "alive") return null;
-        if (host.Off) return AfterFence(host, outage);
-        return outage.IsPlanned ? new(host.Name, $"{name} is away for planned work", "It rejoins when it has booted.", null, false) : null;
+        if (host.Excluded && host.Off)
+            return AfterFence(host, outage).About(SituationKind.Recovered, LostMembers.Of(s).Select(m => m.Value));
+        if (host.Off) return AfterFence(host, outage).About(SituationKind.HostOff, host.Name);
+        if (!outage.IsPlanned) return null;
+        return new SituationDto(host.Name, $"{name} is away for planned work", "It rejoins when it has booted.", null, false)
+            .About(SituationKind.HostOff, host.Name);
+    }
+
+    private SituationDto? Observed(MemberDto host)
+    {
+        var lost = status.Vms.Where(vm => vm.Host == host.Name).Select(vm => vm.Name).ToList();
+        if (lost.Count == 0 || host.Verdict is not ("silent" or "powered-off")) return null;
+        return Lost(host, lost, "Nothing fails over in observe mode, so bring it back.", null);
+    }
+
+    private static SituationDto Lost(MemberDto host, List<string> vms, string outlook, string? command)
+    {
+        var detail = $"{host.Name} has stopped responding, with {UnprotectedGuests.List(vms)} on it. {outlook}";
+        return new SituationDto(host.Name, Count(vms, "is down", "are down"), detail, command, AreGuestsDown: true)
+            .About(SituationKind.HostLost, host.Name);
     }
 
     /// <summary>Describes what will become of the VMs of a host that is not proven off.</summary>
@@ -79,13 +97,14 @@ internal sealed class OutageSummaryMapper(
         var down = status.Vms.Where(vm => vm is { Wanted: true, Move: null, State: not VmState.Active }).ToList();
         var unmanaged = (host.Unmanaged ?? []).Where(guest => guest is { Running: true, Ignored: false })
             .Select(guest => UnprotectedGuests.NameOf(guest.Name, guest.Id)).ToList();
-        List<string> sentences = [$"{outage.Cause}."];
+        List<string> sentences = host.Excluded ? [] : [$"{outage.Cause}."];
         foreach (var vms in back.GroupBy(vm => vm.Host, vm => vm.Name))
             sentences.Add($"{vms.Key} has taken over {UnprotectedGuests.List([.. vms])}.");
         foreach (var vms in down.GroupBy(vm => vm.Reason.Length > 0 ? vm.Reason : vm.StateName, vm => vm.Name).Take(3))
             sentences.Add($"{UnprotectedGuests.List([.. vms])}: {vms.Key}.");
         if (unmanaged.Count > 0) sentences.Add($"Not managed, and down with the host: {UnprotectedGuests.List(unmanaged)}.");
         sentences.AddRange(OtherHostsThatAreOff(host));
+        sentences.AddRange(ProxmoxQuorum(host));
         var (next, command) = NextStep(new(host.Name));
         List<string> missing = [.. down.Select(vm => vm.Name), .. unmanaged];
         var took = failover?.Took + outage.FenceDelay(failover) is { } time ? $" after {time.TotalSeconds:0.0} s" : "";
@@ -98,17 +117,26 @@ internal sealed class OutageSummaryMapper(
         return new(host.Name, headline, string.Join(' ', sentences.Append(next)), command, AreGuestsDown: missing.Count > 0);
     }
 
-    private (string Sentence, string? Command) AfterRecovery()
+    private IEnumerable<string> ProxmoxQuorum(MemberDto host)
     {
+        foreach (var survivor in status.Members.Where(member => member.ProxmoxQuorum == ProxmoxQuorumText.No))
+            yield return $"Proxmox VE has no quorum on {survivor.Name}.";
+        if (ProxmoxQuorumText.Precaution(status.Members, host.Name) is { } precaution) yield return precaution;
+    }
+
+    private (string Sentence, string? Command) AfterRecovery(MemberName host)
+    {
+        var recovered = $"The cluster was recovered without {string.Join(" and ", LostMembers.Of(s))}, and nothing can fail over.";
         var wait = PowerOffLifetime.Left(s, v, v.Self);
-        if (wait > TimeSpan.Zero) return ($"The cluster was recovered without it. Guests start in {Spans.Of(wait)}. Please wait.", null);
+        if (wait > TimeSpan.Zero) return ($"{recovered} Guests start in {Spans.Of(wait)}. Please wait.", null);
         var next = LostMembers.InOrderOfReplacement(s).First();
-        return ($"The cluster was recovered without it. Replace {next} next:", $"actorha member replace {next}");
+        var precaution = s.Config.Witnesses.Contains(next) ? $" Keep {host} off until {next} is replaced." : "";
+        return ($"{recovered} Waiting will not help.{precaution} Run on a host:", $"actorha member replace {next}");
     }
 
     private (string Sentence, string? Command) NextStep(MemberName host)
     {
-        if (LostMembers.Of(s).Contains(host)) return AfterRecovery();
+        if (LostMembers.Of(s).Contains(host)) return AfterRecovery(host);
 
         var outlook = PowerOnOutlook.Of(s, v, host);
         return (outlook.Sentence, outlook.Command);

@@ -25,9 +25,6 @@ public sealed class StatusBuilder(
     /// <summary>An agent that has not recorded its start after this time is no longer called starting.</summary>
     private static readonly TimeSpan StartsWithin = TimeSpan.FromSeconds(30);
 
-    /// <summary>A recovery is proposed only to a host that has been without a quorum for this long.</summary>
-    private static readonly TimeSpan ProposeRecoveryAfter = TimeSpan.FromMinutes(1);
-
     /// <summary>For how long this agent has been running.</summary>
     public Func<TimeSpan> Uptime { get; init; } = () => TimeSpan.MaxValue;
 
@@ -40,6 +37,15 @@ public sealed class StatusBuilder(
 
     /// <summary>See <see cref="AgentDrivers.WhyExcluded"/>.</summary>
     public Func<string?> WhyExcluded { get; init; } = () => null;
+
+    /// <summary>For each peer of this member's own file, whether its heartbeats arrive or its etcd answers.</summary>
+    public Func<IReadOnlyDictionary<MemberName, bool>> Reached { get; init; } = () => ImmutableDictionary<MemberName, bool>.Empty;
+
+    /// <summary>Whether no etcd member answers, and one has shown another CA.</summary>
+    public Func<bool> IsRevoked { get; init; } = () => false;
+
+    /// <summary>The state of Proxmox VE's quorum, as a host reports it.</summary>
+    public Func<MemberName, string?> ProxmoxQuorumOn { get; init; } = _ => null;
 
     /// <summary>The metrics of each member's etcd.</summary>
     public Func<IReadOnlyDictionary<MemberName, StoreFigures>> Stores { get; init; } =
@@ -63,32 +69,38 @@ public sealed class StatusBuilder(
         var (s, v) = (now.State, now.View);
         var waits = now.Refusals.Where(r => !r.Alarm).Select(r => new RefusalDto(r.Subject, r.Because));
         var vms = new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.All.Select(WithPause);
+        var exclusion = Exclusion.Of(now, WhyExcluded(), IsRevoked());
+        var reached = Reached();
+        var advisesRecovery = (now.ReadOnly, exclusion) is (null, null)
+            && LostMajority.AdvisesRecovery(s, v, reached.Keys.Where(peer => reached[peer]));
         var status = new StatusDto(
             Cluster: s.ConfigNumber == 0 ? who.Cluster : s.Config.Name,
             Member: who.Name.Value,
             Role: Role,
             Quorate: v.Quorate,
-            QuorateDetail: WhyQuorate(v),
+            QuorateDetail: WhyQuorate(v, exclusion),
             Lineage: now.Head.Lineage,
             Index: now.Head.Index,
             ConfigNumber: s.ConfigNumber,
             Maintenance: s.Maintenance is { } m ? new MaintenanceDto(true, readModel.EndOf(m)) : new MaintenanceDto(false),
             Alarms: [.. alarms(now)],
             Refusals: [.. waits, .. history?.Refusals(now.Head.Index) ?? []],
-            Members: [.. new MemberStatusMapper(s, v, readModel, Stores()).All],
+            Members: [.. new MemberStatusMapper(s, v, readModel, Stores()) { ProxmoxQuorumOn = ProxmoxQuorumOn }.All],
             Vms: [.. vms.Select(new ReplicationStatusMapper(s, v, SnapshotOn).Add)],
             Beats: Beats(beats()))
         {
             Starting = isStarting,
             Observing = s.IsObserving,
             Stopped = s.IsStopped,
-            RecoveryAdvice = CouldRecover(now) ? LastHost.Advice : null,
+            RecoveryAdvice = advisesRecovery ? LastHost.Advice : null,
             ProposedSuspectAfterMs = (long?)SilenceRules.Proposal(s)?.TotalMilliseconds,
             SilenceWarning = SilenceRules.Warning(s),
             Links = v.Links.Paths.IsEmpty ? null : [.. v.Links.Paths.Select(path => Link(path, v.Links))],
             GivingBack = s.Observation is { } o ? [.. s.Config.Hosts.Keys.Where(o.IsGivingBack).Select(host => host.Value)] : null,
         };
-        return status with { Situation = new OutageSummaryMapper(s, v, now.Refusals, readModel, status).Situation };
+        if (SituationMapper.Of(now, readModel, status, exclusion, reached) is not { } situation) return status;
+        var marked = status.Alarms.Select(alarm => alarm with { Folded = situation.Explains(alarm) });
+        return status with { Situation = situation, Alarms = [.. marked] };
     }
 
     /// <summary>Marks a paused VM. Its state stays "active" for older clients, which show the pause through the reason.</summary>
@@ -105,15 +117,10 @@ public sealed class StatusBuilder(
         new(who.Cluster, who.Name.Value, Role, false, WhyExcluded() ?? "the journal has not been read yet",
             0, 0, 0, new MaintenanceDto(false), [], [], [], []);
 
-    private bool CouldRecover(DecisionSnapshot now) =>
-        now is { ReadOnly: null, View: { IsHost: true, Full: false, HearsAnyone: false } }
-        && now.View.Now - now.View.NotQuorateSince >= ProposeRecoveryAfter
-        && WhyExcluded() is null;
-
-    private string WhyQuorate(View v)
+    private string WhyQuorate(View v, Exclusion? exclusion)
     {
         if (v.Quorate) return "a majority accepts our writes";
-        if (WhyExcluded() is { } excluded) return excluded;
+        if (exclusion is not null) return exclusion.Reason;
         if (v.NotQuorateSince is null) return "a majority accepts our writes, but our reads of the journal are stale";
         if (v.Full) return "etcd is full and rejects writes";
         var why = WhyNobodyAnswers() ?? v.VotersSay;

@@ -64,7 +64,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         var monitors = new MonitorModule(_agent, vms);
         _cluster = new ClusterModule(_agent);
         _notifications = new NotificationModule(_agent);
-        SetupModule.Register(_agent, _heartbeats);
+        var setup = SetupModule.Register(_agent, _heartbeats);
         DoctorModule.Register(_agent, _cluster, vms);
         HookModule.Register(_agent, _cluster);
         HealthModule.Register(_agent, vms);
@@ -73,7 +73,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         DecisionModule.Start(_agent, _heartbeats, _fencing, vms, monitors, watchdog);
         var forecasts = new ForecastModule(_agent, vms, monitors, _history, _cluster);
         var guests = new Guests.GuestModule(_agent, forecasts);
-        _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications, forecasts, guests);
+        _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications, forecasts, guests, setup);
         DashboardModule.Register(_agent, _api, forecasts, _history, _cluster, guests);
     }
 

@@ -48,7 +48,7 @@ internal sealed class HttpProbe : IDisposable
         }
         catch (Exception e) when (e is HttpRequestException or SocketException)
         {
-            return new(ProbeOutcome.Fails, $"{url.Authority}: {e.GetBaseException().Message}");
+            return new(ProbeOutcome.Fails, $"{url.Authority}: {FailureText.OfConnection(e)}");
         }
     }
 

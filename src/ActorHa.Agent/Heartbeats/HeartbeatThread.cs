@@ -91,6 +91,9 @@ public sealed class HeartbeatThread : IDisposable
     /// <summary>The peers whose heartbeats are signed with another key.</summary>
     public IReadOnlyList<MemberName> OtherKeys => [.. _peers.Where((_, i) => _slots[i].UsesOtherKey(_clock.Now)).Select(p => p.Name)];
 
+    /// <summary>The peers whose heartbeats arrive, with whichever key.</summary>
+    public IReadOnlyList<MemberName> Senders => [.. _peers.Where((_, i) => _slots[i].HasArrived(_clock.Now)).Select(p => p.Name)];
+
     /// <summary>Starts both threads. It may be called only once.</summary>
     /// <exception cref="ArgumentException">A peer's name cannot be encoded, or is our own.</exception>
     /// <exception cref="InvalidOperationException">The threads were started already.</exception>

@@ -45,6 +45,13 @@ internal sealed class PeerHeartbeatSlot(WireName name)
         return last - since > ForgetAfter / 2 && now - last < ForgetAfter;
     }
 
+    /// <summary>Whether a heartbeat in this peer's name has arrived lately, with whichever key.</summary>
+    public bool HasArrived(Instant now)
+    {
+        var last = Math.Max(Volatile.Read(ref _at), Volatile.Read(ref _doubtedAt));
+        return last != 0 && now - new Instant(last) < ForgetAfter;
+    }
+
     /// <summary>Stores a new heartbeat, and returns its time of arrival, which never decreases. Receiving thread only.</summary>
     public Instant Hear(in Beat beat, Instant at)
     {

@@ -54,7 +54,7 @@ public sealed class JobSupervisor(MemberName self, TimeProvider time, ILogger lo
                 var count = (Recent(job.Failures)?.Count ?? 0) + 1;
                 var pause = TimeSpan.FromSeconds(Math.Min(FirstPause.TotalSeconds * Math.Pow(2, count - 1), MaxPause.TotalSeconds));
                 var delay = Task.Delay(pause, time, stop);
-                job.Failures = new Failures(count, PlainText.Short(cause.Message, 200), time.GetTimestamp(), pause);
+                job.Failures = new Failures(count, PlainText.Short(FailureText.Of(cause), 200), time.GetTimestamp(), pause);
                 JobLog.Failed(log, cause, job.Name, pause.TotalSeconds);
                 await delay.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

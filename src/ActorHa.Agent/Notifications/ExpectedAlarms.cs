@@ -27,11 +27,15 @@ public sealed class ExpectedAlarms(ClusterState s, View v, ClusterReadModel read
         if (kind == AlarmKind.SetMayStrike) return IsRecovering || IsUnderTest(member);
         // The subject names two members. A lost one has the old key from its boot until its join.
         if (kind == AlarmKind.HeartbeatKey) return IsRecovering && subject.Split(' ').Any(name => s.Lost.Contains(new(name)));
+        // Without a QDevice, Proxmox VE loses its quorum with any node. A recovery lowers the vote of one that was lost.
+        if (kind == AlarmKind.ProxmoxQuorum) return IsRecovering || s.Config.Hosts.Keys.Any(IsAwayOnPurpose);
         if (!kind.FollowsFromAbsence()) return false;
         if (IsRecovering && LostMembers.Of(s).Contains(member)) return true;
         var isOfFencing = kind is AlarmKind.NotProtected or AlarmKind.NotProvenOff;
         return IsUnderTest(member) || (!isOfFencing && new HostOutage(s, v, readModel, member).IsPlanned);
     }
+
+    private bool IsAwayOnPurpose(MemberName host) => IsUnderTest(host) || new HostOutage(s, v, readModel, host).IsPlanned;
 
     /// <summary>Whether a host has gone away with nothing but the test guest, as when its cord is pulled for the test.</summary>
     private bool IsUnderTest(MemberName host)

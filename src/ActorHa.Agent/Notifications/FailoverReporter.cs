@@ -60,6 +60,9 @@ public sealed class FailoverReporter
         return items;
     }
 
+    /// <summary>How the keys begin that report the guests of a host which has stopped responding.</summary>
+    internal static string KeyOfLost(MemberName host) => $"lost/{host}/";
+
     private static bool IsDown(ClusterState state, VmName vm) =>
         state.Config.Vms.ContainsKey(vm) && state.Vm(vm).Wanted && !state.Answers(vm);
 
@@ -153,7 +156,7 @@ public sealed class FailoverReporter
         var vm = guest.Vm;
         if (guest.LostHost is { } host)
         {
-            var key = NextKey($"lost/{host}/{_state.Host(host).Joined.Number}", seen);
+            var key = NextKey($"{KeyOfLost(host)}{_state.Host(host).Joined.Number}", seen);
             if (_open.Find(outage => outage.Lost == host) is { } open) Move(vm, open, now);
             else Open(new VmOutageTracker(key, now, $"{host} stopped responding") { Lost = host }, [vm], now);
             return;

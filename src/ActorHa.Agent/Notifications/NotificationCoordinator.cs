@@ -171,8 +171,8 @@ public sealed class NotificationCoordinator : IClusterService
         }
     }
 
-    /// <summary>Gives <see cref="Notice.Situation"/>.</summary>
-    public Func<string?> Situation { get; set; } = () => null;
+    /// <summary>Gives the status's headline during an outage.</summary>
+    public Func<SituationDto?> Situation { get; set; } = () => null;
 
     /// <summary>Delivers what is due in the outbox.</summary>
     public async Task SendAsync(CancellationToken cancel)
@@ -192,14 +192,14 @@ public sealed class NotificationCoordinator : IClusterService
         DropTakenOver();
         var (orphans, notices) = (_copies.TakeOver(now), _scheduler.Step(now, _time.GetUtcNow()));
         _outbox.Put(orphans);
-        var situation = notices.Count > 0 ? Situation() : null;
+        var situation = notices.Count > 0 ? Situation()?.Text : null;
         _outbox.Put([.. notices.Select(notice => notice with { Situation = situation })], channels);
         if (orphans.Count + notices.Count > 0) Announce();
     }
 
     private IReadOnlyList<NotificationItem> ReadJournal()
     {
-        if (_readModel.First is not { } first) return [];
+        if (_readModel.First is not { ReadOnly: null } first) return [];
         // Other members have reported what happened before this agent started.
         if (_failovers is null) (_failovers, _read) = (new FailoverReporter(first.State), first.Head.Index);
         var now = _readModel.Now!;
@@ -217,12 +217,18 @@ public sealed class NotificationCoordinator : IClusterService
     {
         var now = _readModel.Now!;
         var expected = new ExpectedAlarms(now.State, now.View, _readModel);
+        // The status is built only while there is an alarm.
+        var situation = new Lazy<SituationDto?>(Situation);
         return
             from alarm in _alarms()
             let key = $"alarm/{AlarmIdentity.KeyOf(alarm)}"
             where !expected.Has(alarm) || told.Any(one => one.Item.Key == key)
             let text = PlainText.Short(alarm.Because, MaxAlarm)
-            select new NotificationItem(key, alarm.Name, text, Lasts: true) { Subject = alarm.Subject };
+            select new NotificationItem(key, alarm.Name, text, Lasts: true)
+            {
+                Subject = alarm.Subject,
+                FollowsFrom = FoldedAlarms.CauseOf(alarm, situation.Value),
+            };
     }
 
     /// <summary>

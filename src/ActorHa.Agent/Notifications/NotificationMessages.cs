@@ -14,6 +14,11 @@ public sealed record NotificationItem(string Key, string Name, string Text, bool
 
     /// <summary>The alarm's subject, or the failover that this item belongs to.</summary>
     public string? Subject { get; init; }
+
+    /// <summary>
+    /// For an alarm that only follows from another cause: how the keys of the items that tell of that cause begin. Null for any other.
+    /// </summary>
+    public IReadOnlyList<string>? FollowsFrom { get; init; }
 }
 
 /// <summary>Records that notifications were queued for an item.</summary>

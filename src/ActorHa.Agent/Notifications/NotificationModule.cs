@@ -53,8 +53,8 @@ public sealed class NotificationModule : IDisposable
             $"notifications to {rejected.Target} do not reach everybody: {RefusedRecipient.Describe([rejected.Recipient])}",
             $"{rejected.Target} ({rejected.Recipient.Address})");
 
-    /// <summary>Lets notifications begin with the same sentences as the status.</summary>
-    public void BeginWith(Func<string?> situation) => _coordinator.Situation = situation;
+    /// <summary>Lets notifications begin with the same sentences as the status, and holds back the alarms that those explain.</summary>
+    public void BeginWith(Func<SituationDto?> situation) => _coordinator.Situation = situation;
 
     /// <summary>Sends a notification to every channel at once, bypassing the outbox.</summary>
     public async Task<CommandResult> TestAsync(NotifyTestCommand command)

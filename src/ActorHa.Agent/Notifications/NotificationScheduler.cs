@@ -22,6 +22,7 @@ public sealed class NotificationScheduler(string cluster, string member)
     private readonly Dictionary<string, TimeSpan> _since = [];
     private readonly Dictionary<string, TimeSpan> _gone = [];
     private readonly Dictionary<string, NotifiedItem> _notified = [];
+    private readonly FoldedAlarms _folded = new();
 
     /// <summary>The items that were notified, and are not known to have ended.</summary>
     public IReadOnlyList<NotifiedItem> Told => [.. _notified.Values];
@@ -50,8 +51,13 @@ public sealed class NotificationScheduler(string cluster, string member)
     {
         var fresh = _reports.Values.Where(r => now - r.At < ReportLifetime).ToList();
         var known = new Dictionary<string, NotificationItem>();
-        foreach (var item in fresh.SelectMany(r => r.Report.Items)) known[item.Key] = item;
-        foreach (var gone in _since.Keys.Where(k => !known.ContainsKey(k)).ToList()) _since.Remove(gone);
+        // A member that knows an alarm's cause has the last word on it.
+        foreach (var item in fresh.SelectMany(r => r.Report.Items).OrderBy(item => item.FollowsFrom is not null)) known[item.Key] = item;
+        foreach (var gone in _since.Keys.Where(k => !known.ContainsKey(k)).ToList())
+        {
+            _since.Remove(gone);
+            _folded.Forget(gone);
+        }
 
         var notices = new List<Notice>();
         foreach (var item in known.Values.OrderBy(i => i.Lasts).ThenBy(i => i.Key, StringComparer.Ordinal))
@@ -69,7 +75,9 @@ public sealed class NotificationScheduler(string cluster, string member)
         if (!_notified.TryGetValue(item.Key, out var notified))
         {
             if (!item.Lasts) return item.Name == NotificationNames.VmDown ? NotificationKind.Alarm : NotificationKind.Recovery;
-            return now - _since[item.Key] >= MinAlarmAge ? NotificationKind.Alarm : null;
+            var age = now - _since[item.Key];
+            var isHeld = _folded.Holds(item, age, _notified.Values, now, wall);
+            return age >= MinAlarmAge && !isHeld ? NotificationKind.Alarm : null;
         }
         var isDue = item.Lasts && notified.Times <= RepeatAfter.Length && wall - notified.At >= RepeatAfter[notified.Times - 1];
         return isDue ? NotificationKind.Repeat : null;

@@ -207,6 +207,9 @@ public sealed class GatedHypervisor
         _quorumDevice?.LookAtDeviceAsync(cancel) ?? Task.FromResult((DeviceVote.NeverLowered, false));
 
     /// <inheritdoc/>
+    public Task<bool?> HasQuorumAsync(CancellationToken cancel) => _quorumDevice?.HasQuorumAsync(cancel) ?? Task.FromResult<bool?>(null);
+
+    /// <inheritdoc/>
     public Task RestoreVoteAsync(bool isOtherHostRunning, CancellationToken cancel) =>
         _gate.IsOpen && _quorumDevice is not null ? _quorumDevice.RestoreVoteAsync(isOtherHostRunning, cancel) : Task.CompletedTask;
 

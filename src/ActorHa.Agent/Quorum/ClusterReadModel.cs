@@ -30,7 +30,10 @@ public sealed class ClusterReadModel
     /// <summary>The state of a configured cluster, while a majority confirms that it is the newest; otherwise null.</summary>
     public ClusterState? Confirmed => Now is { View.Quorate: true, ReadOnly: null, State: { ConfigNumber: > 0 } state } ? state : null;
 
-    /// <summary>The state when this agent had first read the whole journal, before it recorded anything; null until then.</summary>
+    /// <summary>
+    /// The state when this agent had first read the whole journal, before it recorded anything. Until then it is null, or a state that is
+    /// read-only, as that of a new member which hears of a recovery before it has read it.
+    /// </summary>
     public DecisionSnapshot? First => Volatile.Read(ref _first);
 
     /// <summary>Whether this agent has had a quorum and has recorded its start. Before that, the state may be of an earlier boot.</summary>
@@ -48,7 +51,7 @@ public sealed class ClusterReadModel
     public void Publish(DecisionSnapshot snapshot, bool hasRead = true)
     {
         Volatile.Write(ref _now, snapshot);
-        if (hasRead && _first is null) Volatile.Write(ref _first, snapshot);
+        if (hasRead && _first is null or { ReadOnly: not null }) Volatile.Write(ref _first, snapshot);
         if (_hasStarted || !hasRead || !snapshot.View.Quorate) return;
         var (state, view) = (snapshot.State, snapshot.View);
         _hasStarted = state.ConfigNumber == 0 || state.Agents.GetValueOrDefault(view.Self) == view.Run;
@@ -163,4 +166,8 @@ public sealed record CachedJournalEntry(JournalEntry Entry, DateTimeOffset Learn
 
 /// <summary>The decision loop's state after its last run, for other threads to read.</summary>
 public sealed record DecisionSnapshot(
-    ClusterState State, JournalHead Head, long Newest, View View, IReadOnlyList<Refusal> Refusals, string? ReadOnly);
+    ClusterState State, JournalHead Head, long Newest, View View, IReadOnlyList<Refusal> Refusals, string? ReadOnly)
+{
+    /// <summary>See <see cref="DecisionEngine.IsSuperseded"/>.</summary>
+    public bool IsSuperseded { get; init; }
+}

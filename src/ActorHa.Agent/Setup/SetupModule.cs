@@ -31,26 +31,30 @@ public sealed class SetupModule
 
     private SetupModule(AgentContext agent) => (_agent, _log) = (agent, agent.Logs.CreateLogger("setup"));
 
+    /// <summary>Whether no etcd member answers, and one has shown another CA.</summary>
+    public bool IsRevoked => _isRevoked;
+
     /// <summary>Loads the keys, and registers its jobs.</summary>
-    public static void Register(AgentContext agent, HeartbeatModule heartbeats)
+    public static SetupModule Register(AgentContext agent, HeartbeatModule heartbeats)
     {
         var module = new SetupModule(agent);
         var files = module._files;
-        if (!files.AreUsedBy(agent.Settings)) return;
+        if (!files.AreUsedBy(agent.Settings)) return module;
         var secrets = new SecretsJob(agent, files, heartbeats.Thread, module._log);
         secrets.Load();
         Every(LookAtCertificate, "certificate renewal", secrets.RenewAsync);
         Every(LookForTokens, "join server", module.ServeAsync);
-        if (!File.Exists(files.Peers)) return;
+        if (!File.Exists(files.Peers)) return module;
         Every(LookForPeers, "peer list", module.FollowAsync);
         Every(LookForTokens, "secrets", secrets.FollowAsync);
         Every(LookAtOthers, "revocation", module.NoticeRevocationAsync);
         Every(LookAtOthers, "other CA", module.NoticeOtherAuthorityAsync);
         Every(LookForTokens, "member records", module.KeepRecordsAsync);
-        var revoked = "the others have a new CA, so this machine was removed or replaced: "
+        var revoked = $"{Api.Exclusion.NewAuthority}: "
             + $"let it join again (actorha member replace {agent.Who.Name} on a host), or run actorha member remove {agent.Who.Name} here";
         var alarm = AlarmKind.Certificate.Raise(revoked, "revocation");
-        agent.Alarms.Add(() => module._isRevoked ? [alarm] : [], AlarmTargets.Status | AlarmTargets.Log);
+        agent.Alarms.Add(() => module._isRevoked ? [alarm] : [], AlarmTargets.People | AlarmTargets.Log);
+        return module;
 
         void Every(TimeSpan pause, string name, Func<CancellationToken, Task> look) =>
             agent.Jobs.Add(name, stop => PeriodicLoop.RunAsync(pause, module._time, () => look(stop), stop));

@@ -24,6 +24,7 @@ public sealed class VmModule
 
         QuorumDevice = new(hypervisor, () => agent.ReadModel.Now is { } now ? (now.State, now.View) : null, agent.Commands.Tell);
         agent.Jobs.Add("quorum device", QuorumDevice.RunAsync);
+        agent.Alarms.Add(() => QuorumDevice.Alarms, AlarmTargets.People | AlarmTargets.Log | AlarmTargets.Peers);
 
         var prerequisites = new VmPrerequisiteMonitor(self, hypervisor, agent.ReadModel, agent.Commands.Tell, TimeProvider.System);
         var failover = Failover = new FailoverCheck(self, hypervisor, agent.ReadModel, TimeProvider.System)
@@ -43,7 +44,7 @@ public sealed class VmModule
     /// <summary>Knows what this host lacks for a failover; null on a witness.</summary>
     public FailoverCheck? Failover { get; }
 
-    /// <summary>Knows whether Proxmox VE's QDevice votes here; null on a witness.</summary>
+    /// <summary>Knows whether Proxmox VE has quorum here, and whether its QDevice votes; null on a witness.</summary>
     public QuorumDeviceMonitor? QuorumDevice { get; }
 
     /// <summary>Knows which guests are paused or hung.</summary>

@@ -29,6 +29,9 @@ public sealed class DiskMonitor(MemberName member, IReadOnlyList<MonitoredFolder
     private readonly Func<string, FileSystem?> _look = look ?? FileSystem.Of;
     private readonly Dictionary<string, string> _refusals = [];
 
+    /// <summary>The member is the witness's container, which has no systemd and cannot mount.</summary>
+    public bool IsInContainer { get; init; }
+
     /// <summary>The alarms of the last check.</summary>
     public IReadOnlyList<AlarmDto> Alarms { get; private set; } = [];
 
@@ -67,8 +70,7 @@ public sealed class DiskMonitor(MemberName member, IReadOnlyList<MonitoredFolder
     {
         var subject = $"{disk.Mount} of {member}";
         var what = $"{subject} ({string.Join(", ", on.Select(f => f.Use).Distinct())})";
-        if (disk.ReadOnly)
-            return AlarmKind.DiskReadOnly.Raise($"{what} is read-only: journalctl -k says why; mount -o remount,rw {disk.Mount}", subject);
+        if (disk.ReadOnly) return AlarmKind.DiskReadOnly.Raise($"{what} is read-only: {MakeWritable(disk)}", subject);
         if (disk.Free < Needed(disk.Total))
             return AlarmKind.DiskFull.Raise($"{what} has {disk.Free / MiB} of {disk.Total / MiB} MiB left: {MakeRoom(disk)}", subject);
         if (disk.Files > 0 && disk.FreeFiles < MinFreeInodes)
@@ -78,9 +80,14 @@ public sealed class DiskMonitor(MemberName member, IReadOnlyList<MonitoredFolder
         return refusal is null ? null : AlarmKind.DiskReadOnly.Raise($"{what} cannot be written: {refusal}", subject);
     }
 
-    private static string MakeRoom(FileSystem disk) => disk.Kind == "tmpfs"
-        ? $"du -axm {disk.Mount} | sort -n | tail shows what uses the space"
-        : "journalctl --vacuum-size=100M and apt-get clean make room";
+    private string MakeWritable(FileSystem disk) =>
+        IsInContainer ? "check that disk on the container's machine" : $"journalctl -k says why; mount -o remount,rw {disk.Mount}";
+
+    private string MakeRoom(FileSystem disk)
+    {
+        if (disk.Kind == "tmpfs") return $"du -axm {disk.Mount} | sort -n | tail shows what uses the space";
+        return IsInContainer ? "make room on the container's machine" : "journalctl --vacuum-size=100M and apt-get clean make room";
+    }
 
     /// <summary>
     /// Writes a test file, because a failing disk or a quota shows only then: ext4 may refuse writes and still report "rw".

@@ -3,7 +3,9 @@ using ActorHa.Agent.Os;
 using ActorHa.Agent.Vms;
 using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Hooks;
 using ActorHa.Ports;
+using ActorHa.Setup.Services;
 
 namespace ActorHa.Agent.Watching;
 
@@ -19,7 +21,7 @@ public sealed class MonitorModule
         agent.Alarms.Add(() => agent.Processor.Alarms, Logged | AlarmTargets.Peers);
         Etcd = AddEtcd(agent);
 
-        var disks = new DiskMonitor(self, NeededFolders(settings));
+        var disks = new DiskMonitor(self, NeededFolders(settings)) { IsInContainer = WitnessContainer.IsThis(LocalMachine.This) };
         agent.Jobs.Add("disk monitor", disks.RunAsync);
         agent.Alarms.Add(() => disks.Alarms, Logged | AlarmTargets.Peers);
 
@@ -33,6 +35,7 @@ public sealed class MonitorModule
         PeerAlarms = new PeerAlarmExchange(self, () => agent.Alarms.For(AlarmTargets.Peers), time)
         {
             PausedHere = () => vms.Guests.Paused,
+            ProxmoxQuorumHere = () => vms.QuorumDevice?.Quorum,
             UnreachedHere = () => Etcd.Unreached,
             DisksHere = () => agent.ReadModel.Now?.View.Storage,
             CopiedHere = () => agent.Hypervisor?.Progress,

@@ -52,6 +52,16 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     /// <summary>The etcd voters that this member does not reach.</summary>
     public Func<IEnumerable<MemberName>> UnreachedHere { get; init; } = () => [];
 
+    /// <summary>The state of Proxmox VE's quorum on this host.</summary>
+    public Func<string?> ProxmoxQuorumHere { get; init; } = () => null;
+
+    /// <summary>The state of Proxmox VE's quorum, as a host reports it; null = it reports none.</summary>
+    public string? ProxmoxQuorumOn(MemberName host)
+    {
+        if (host == self) return ProxmoxQuorumHere();
+        lock (_lock) return _heard.TryGetValue(host, out var note) && time.GetElapsedTime(note.At) < MaxAge ? note.ProxmoxQuorum : null;
+    }
+
     /// <summary>
     /// The etcd voters that another member cannot reach; null if it names none. The list is sent in quorum probes, because one broken link
     /// can split the management cluster.
@@ -96,6 +106,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
             notes.Add(new Item(Copied: copied));
         if (ReplicasHere() is { Count: > 0 } replicas) notes.Add(new Item(Replicas: replicas));
         if (UnreachedHere().Select(voter => voter.Value).ToList() is { Count: > 0 } unreached) notes.Add(new Item(Unreached: unreached));
+        if (ProxmoxQuorumHere() is { } quorum) notes.Add(new Item(ProxmoxQuorum: quorum));
         var text = notes.Count > 0 ? JsonSerializer.SerializeToUtf8Bytes(notes, ApiContract.Json) : [];
         var pulse = new byte[sizeof(long) + text.Length];
         BinaryPrimitives.WriteInt64LittleEndian(pulse, sent.Ticks);
@@ -139,6 +150,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         return new Note(sign, time.GetTimestamp(), [.. alarms.Take(MaxAlarms)], [.. items.SelectMany(n => n.Paused ?? []).Take(MaxPaused)])
         {
             Copied = items.Find(n => n.Copied is not null)?.Copied,
+            ProxmoxQuorum = items.Find(n => n.ProxmoxQuorum is not null)?.ProxmoxQuorum,
             Replicas = items.Find(n => n.Replicas is not null)?.Replicas,
             Unreached = items.Find(n => n.Unreached is not null)?.Unreached!.Select(voter => new MemberName(voter)).ToList(),
         };
@@ -165,11 +177,13 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         public IReadOnlyDictionary<string, DateTimeOffset>? Replicas { get; init; }
 
         public IReadOnlyList<MemberName>? Unreached { get; init; }
+
+        public string? ProxmoxQuorum { get; init; }
     }
 
     /// <summary>
-    /// An item of a probe: an alarm, paused VMs, migration progress, replicas or unreachable voters. Earlier versions skip items without a
-    /// name.
+    /// An item of a probe: an alarm, paused VMs, migration progress, replicas, unreachable voters or Proxmox VE's quorum. Earlier versions
+    /// skip items without a name.
     /// </summary>
     private sealed record Item(
         string? Name = null,
@@ -179,5 +193,6 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyDictionary<string, int>? Copied = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Subject = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Dictionary<string, DateTimeOffset>? Replicas = null,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Unreached = null);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Unreached = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ProxmoxQuorum = null);
 }

@@ -56,8 +56,11 @@ internal static class ObserveCommands
             return ExitCodes.Refused;
         }
         await SayAsync(call, List("When observe mode ends:", found.Changes));
+        var hasGuests = found.Changes.Count > 0;
+        if (found.Observing && !hasGuests) await SayAsync(call, ["No guest is managed yet: add guests with actorha vm add."]);
+        var question = $"Let ActorHa protect {(hasGuests ? "these VMs" : "the VMs that you add")}, and power off hosts that fail?";
         // Ask even if the agent does not report observe mode, because it may not have read the journal yet.
-        if (!yes && !call.Terminal.Confirm("Let ActorHa protect these VMs, and power off hosts that fail?")) return ExitCodes.Bad;
+        if (!yes && !call.Terminal.Confirm(question)) return ExitCodes.Bad;
         var code = await call.SendAsync(ApiContract.Protect, new ModeCommand(call.Terminal.Operator));
         return code == ExitCodes.Ok && found.AwaitsHooks ? await HookWaiter.WaitAsync(call) : code;
     }

@@ -43,10 +43,10 @@ internal static class StatusCommand
 
     private static async Task<int> OnceAsync(CommandContext call, bool json)
     {
-        var (status, site) = await MemberReportQuery.WithStatusAsync(call);
+        var (status, site, forecast) = await MemberReportQuery.WithStatusAsync(call, withForecast: !json);
         status = status with { Site = site };
         if (json) await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(status, Indented.For<StatusDto>()));
-        else StatusView.Print(call.Terminal, status);
+        else StatusView.Print(call.Terminal, status, forecast is null ? StatusHeadline.Of(status) : StatusHeadline.Of(status, forecast));
         return status.IsHealthy() ? ExitCodes.Ok : ExitCodes.NeedsAttention;
     }
 }

@@ -94,7 +94,8 @@ internal static class DoctorCommand
     private static void PrintAccepted(TextWriter output, IReadOnlyList<FindingDto> findings, ClusterConfig config)
     {
         if (!config.AcceptedRisks.IsEmpty) output.WriteLine(Terminal.Plain($"Accepted risks: {string.Join(", ", config.AcceptedRisks)}."));
-        var warnings = findings.Where(finding => !finding.IsSerious).Select(finding => finding.Check).Distinct().ToList();
+        var warnings = findings.Where(finding => finding is { IsSerious: false, Folded: false })
+            .Select(finding => finding.Check).Distinct().ToList();
         if (warnings.Count == 0) return;
         output.WriteLine(Terminal.Plain($"These warnings are called {string.Join(", ", warnings)}. To accept the risk of one:"));
         output.WriteLine(Terminal.Plain($"  actorha config set accepted-risks={string.Join(',', config.AcceptedRisks.Append("NAME"))}"));
@@ -102,10 +103,11 @@ internal static class DoctorCommand
 
     private static void Print(TextWriter output, IReadOnlyList<FindingDto> findings, CheckedCluster? cluster)
     {
-        foreach (var finding in findings)
+        if (cluster?.Status.Situation is { } situation) output.WriteLine($"{Terminal.Plain(situation.Text)}\n");
+        foreach (var group in FindingGroup.Of(findings.Where(finding => !finding.Folded)))
         {
-            output.WriteLine(Terminal.Plain($"{(finding.IsSerious ? "SERIOUS" : "warning")}  {finding.Subject}: {finding.Problem}"));
-            PrintFix(output, "         ", finding.Fix);
+            output.WriteLine(Terminal.Plain($"{(group.IsSerious ? "SERIOUS" : "warning")}  {group.Text}"));
+            PrintFix(output, "         ", string.Join('\n', group.Fixes));
         }
 
         if (findings.Count == 0) output.WriteLine($"No findings on {cluster?.Reports.Count()} members.");

@@ -39,24 +39,6 @@ internal static class GuestList
         }
     }
 
-    /// <summary>Names the unmanaged guests that run on a host, before a person is asked whether to cut its power.</summary>
-    public static async Task WarnOfUnmanagedAsync(CommandContext call, string host)
-    {
-        if (!call.Terminal.InputIsTerminal) return;
-        try
-        {
-            var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
-            var running = status.Members.Where(member => member.Name == host).SelectMany(member => member.RunningUnmanaged()).ToList();
-            if (running.Count > 0)
-                call.Terminal.Out.WriteLine(
-                    Terminal.Plain($"{host} runs guests that ActorHa does not manage: {UnprotectedGuests.List(running)}"));
-        }
-        catch (BadRequestException)
-        {
-            // The cluster names them too, and refuses without --force.
-        }
-    }
-
     private static IEnumerable<string> Lines(IReadOnlyList<ListedGuestDto> guests)
     {
         if (guests.Count == 0) return ["no guests"];

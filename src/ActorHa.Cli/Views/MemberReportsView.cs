@@ -3,54 +3,41 @@ using Spectre.Console;
 
 namespace ActorHa.Cli.Views;
 
-/// <summary>Prints each member's own status report on one line, or the reason why there is none.</summary>
+/// <summary>Prints what is unusual in the members' own status reports, under the table of members.</summary>
 internal static class MemberReportsView
 {
     private static readonly TimeSpan Soon = TimeSpan.FromDays(30);
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(100);
 
-    /// <param name="canvas">The output.</param>
-    /// <param name="site">The members' reports.</param>
-    /// <param name="seen">The answering member's view, which has etcd's metrics even for a member whose agent is silent.</param>
-    /// <param name="now">The wall-clock time.</param>
-    public static void Print(IAnsiConsole canvas, SiteDto site, IReadOnlyList<MemberDto> seen, DateTimeOffset now)
+    public static void Print(IAnsiConsole canvas, SiteDto site, StatusDto status, DateTimeOffset now)
     {
-        var table = StatusView.NewTable("MEMBER", "AGENT", "UPTIME", "HEARS FROM", "DISK LATENCY", "RUNNING VMS");
+        var online = status.Members.Where(member => member.Verdict is "alive" or "degraded").Select(member => member.Name).ToList();
+        var versions = site.Members.Where(member => member.Version.Length > 0).ToList();
+        if (versions.DistinctBy(member => member.Version).Count() > 1)
+            StatusView.Line(canvas, $"versions: {string.Join(", ", versions.Select(m => $"{m.Name} {m.Version}"))}", StatusView.Odd);
         foreach (var member in site.Members)
         {
-            var row = member.Word is { } word ? Row(site, member, word) : Silent(member, seen);
-            table.AddRow([StatusView.Cell(member.Name), .. row]);
+            // The table says which members are silent.
+            if (member.Word is null && online.Contains(member.Name))
+                StatusView.Line(canvas, $"no response from {member.Name}: {member.WhyNot}", StatusView.Odd);
+            if (member.Word is not { } report) continue;
+            foreach (var trouble in Troubles(member.Name, report, online, now)) StatusView.Line(canvas, trouble, StatusView.Bad);
+            if (OtherVms(member.Name, report, status) is [_, ..] vms)
+                StatusView.Line(canvas, $"{member.Name} reports a process of {string.Join(", ", vms)}", StatusView.Odd);
         }
-        canvas.WriteLine();
-        canvas.Write(table);
-        foreach (var member in site.Members)
-            if (member.Word?.CertificateEnds - now is { } left && left < Soon)
-                StatusView.Line(canvas, $"the certificate of {member.Name} {Expiry(left)}", StatusView.Bad);
     }
 
-    private static IEnumerable<Text> Row(SiteDto site, MemberWordDto member, OwnWordDto word)
+    private static IEnumerable<string> Troubles(string member, OwnWordDto report, List<string> online, DateTimeOffset now)
     {
-        var unheard = site.Members.Select(m => m.Name).Except(word.Hears).Where(m => m != member.Name).ToList();
-        yield return StatusView.Cell(word.Version);
-        yield return StatusView.Cell(ShortDuration.Of(TimeSpan.FromMilliseconds(word.RunsMs)));
-        yield return unheard.Count == 0 ? StatusView.Cell("all") : StatusView.Cell($"not {string.Join(", ", unheard)}", StatusView.Bad);
-        yield return Etcd(word.Etcd);
-        yield return StatusView.Wrapping(word.Vms.Count > 0 ? string.Join(", ", word.Vms) : "-");
+        if (online.Except(report.Hears).Where(other => other != member).ToList() is [_, ..] unheard)
+            yield return $"{member} does not hear {string.Join(", ", unheard)}";
+        if (report.Etcd is not { } etcd) yield return $"the etcd of {member} is silent";
+        else if (TimeSpan.FromMilliseconds(etcd.SyncMs) > Slow) yield return $"the disk of {member} needs {etcd.SyncMs:0} ms for a sync";
+        if (report.CertificateEnds - now is { } left && left < Soon)
+            yield return $"the certificate of {member} {(left > TimeSpan.Zero ? $"expires in {ShortDuration.Of(left)}" : "has expired")}";
     }
 
-    private static string Expiry(TimeSpan left) => left > TimeSpan.Zero ? $"expires in {ShortDuration.Of(left)}" : "has expired";
-
-    private static Text Etcd(StoreDto? etcd) => etcd is null ? StatusView.Cell("etcd silent", StatusView.Bad) : Sync(etcd.SyncMs);
-
-    private static Text Sync(double ms) =>
-        StatusView.Cell($"{ms:0.#}ms", TimeSpan.FromMilliseconds(ms) > Slow ? StatusView.Odd : null);
-
-    private static IEnumerable<Text> Silent(MemberWordDto member, IReadOnlyList<MemberDto> seen)
-    {
-        yield return StatusView.Cell(member.Version);
-        yield return StatusView.Cell("-");
-        yield return StatusView.Cell("-");
-        yield return seen.FirstOrDefault(m => m.Name == member.Name)?.SyncMs is { } ms ? Sync(ms) : StatusView.Cell("-");
-        yield return StatusView.Wrapping($"no response: {member.WhyNot}");
-    }
+    /// <summary>The VMs that run on a host, although the table of VMs does not show them there.</summary>
+    private static List<string> OtherVms(string host, OwnWordDto report, StatusDto status) =>
+        [.. report.Vms.Except(status.Vms.Where(vm => vm.Host == host).Select(vm => vm.Name))];
 }

@@ -12,7 +12,7 @@ internal static class StatusView
     internal static readonly Style Odd = new(Color.Yellow);
     private static readonly Style Head = new(decoration: Decoration.Bold);
 
-    public static void Print(Terminal terminal, StatusDto status)
+    public static void Print(Terminal terminal, StatusDto status, StatusHeadline? headline)
     {
         var canvas = terminal.Canvas();
         var now = terminal.Clock.GetUtcNow();
@@ -21,40 +21,60 @@ internal static class StatusView
             Line(canvas, $"STARTING: {status.WhyUnhealthy()}", Odd);
             return;
         }
-        if (status.Situation is { } situation) Situation(canvas, situation);
-        if (status.Observing) Line(canvas, "OBSERVE MODE: nothing is started, stopped or fenced until actorha protect", Odd);
+        var alarms = status.Alarms.Concat(status.Site?.Alarms ?? []).ToLookup(alarm => status.Situation?.Explains(alarm) == true);
+        if (headline is not null) Headline(canvas, headline, folded: [.. alarms[true].Select(alarm => alarm.Name).Distinct()]);
         if (status.GivingBack is [_, ..] hosts) Line(canvas, $"still giving VMs back: {string.Join(", ", hosts)}", Odd);
         Line(canvas, $"{status.Cluster}, seen by {status.Member} ({status.Role}): configuration {status.ConfigNumber}", Head);
-        Line(canvas, status.Quorate ? $"quorum: yes, {status.QuorateDetail}" : $"NO QUORUM: {status.QuorateDetail}",
-            status.Quorate ? Good : Bad);
-        if (status.RecoveryAdvice is { } advice) Line(canvas, advice, Odd);
-        if (status.Maintenance.On)
-        {
-            var end = status.Maintenance.Until is { } until ? $"for {ShortDuration.Of(until - now)} more" : "until an operator ends it";
-            Line(canvas, $"MAINTENANCE: nothing is started, stopped or fenced, {end}", Odd);
-        }
+        Quorums(canvas, status);
+        if (status.Situation is not null || !status.Quorate) Modes(canvas, status, now);
         foreach (var member in status.Members.Where(m => m.Role == "host" && m.Protection is not { Ready: true }))
             Line(canvas, $"{ProtectionView.Headline(member)}: {member.Protection?.Detail ?? "fencing was never checked"}", Bad);
         foreach (var procedure in UnfinishedProcedures.Of(status.Site))
             Line(canvas, $"{procedure.Subject}: {procedure.Problem} ({procedure.Fix})", Odd);
         if (UnprotectedGuests.Of(status.Members) is [_, ..] guests)
             Line(canvas, $"UNMANAGED GUESTS: {UnprotectedGuests.List(guests)} (see actorha vm list)", Odd);
-        foreach (var alarm in status.Alarms.Concat(status.Site?.Alarms ?? []))
+        foreach (var alarm in alarms[false])
             Line(canvas, $"ALARM {alarm.Name}{(alarm.Since is { } since ? $" for {ShortDuration.Of(now - since)}" : "")}: {alarm.Because}",
                 Bad);
         Members(canvas, status, now);
+        if (status.Site is { } site) MemberReportsView.Print(canvas, site, status, now);
         Vms(canvas, status, now);
-        if (status.Site is { } site) MemberReportsView.Print(canvas, site, status.Members, now);
         NotDone(canvas, status);
         RunbookHint(canvas, [.. status.Alarms.Concat(status.Site?.Alarms ?? []).Select(a => a.Name).Distinct()]);
     }
 
-    private static void Situation(IAnsiConsole canvas, SituationDto situation)
+    private static void Headline(IAnsiConsole canvas, StatusHeadline headline, IReadOnlyList<string> folded)
     {
-        Line(canvas, $"{situation.Headline}.", situation.AreGuestsDown ? Bad : Odd);
-        Line(canvas, situation.Detail, Style.Plain);
-        if (situation.Command is { } command) Line(canvas, $"  {command}", Head);
+        var style = headline.Tone switch
+        {
+            HeadlineTone.Good => Good,
+            HeadlineTone.Warning => Odd,
+            _ => Bad,
+        };
+        Line(canvas, $"{headline.Question} {headline.Word}.".TrimStart(), style);
+        foreach (var sentence in headline.Gaps.Prepend(headline.Sentence)) Line(canvas, sentence, Style.Plain);
+        if (headline.Command is { } command) Line(canvas, $"  {command}", Head);
+        if (folded.Count > 0)
+            Line(canvas, $"This explains the alarm{(folded.Count > 1 ? "s" : "")} {string.Join(", ", folded)}.", Style.Plain);
         canvas.WriteLine();
+    }
+
+    private static void Quorums(IAnsiConsole canvas, StatusDto status)
+    {
+        if (status.Quorate) Line(canvas, $"quorum: yes, {status.QuorateDetail}", Good);
+        else Line(canvas, $"NO QUORUM: {status.QuorateDetail}", Bad);
+        if (ProxmoxQuorumText.Summary(status.Members) is not { } summary) return;
+        var isWell = status.Members.All(member => member.ProxmoxQuorum is null or ProxmoxQuorumText.Yes);
+        Line(canvas, $"Proxmox VE's quorum: {summary}", isWell ? Good : Bad);
+    }
+
+    /// <summary>For a headline that is about something else.</summary>
+    private static void Modes(IAnsiConsole canvas, StatusDto status, DateTimeOffset now)
+    {
+        if (status.Observing) Line(canvas, "OBSERVE MODE: nothing is started, stopped or fenced until actorha protect", Odd);
+        if (!status.Maintenance.On) return;
+        var end = status.Maintenance.Until is { } until ? $"for {ShortDuration.Of(until - now)} more" : "until an operator ends it";
+        Line(canvas, $"MAINTENANCE: nothing is started, stopped or fenced, {end}", Odd);
     }
 
     private static void NotDone(IAnsiConsole canvas, StatusDto status)

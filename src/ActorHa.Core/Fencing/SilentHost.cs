@@ -12,7 +12,15 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
     private readonly string _seems = LostHosts.Say(peer.Verdict);
 
     /// <summary>Why no request may be made; null when it may.</summary>
-    public Refusal? WhyNoRequest() => WhyLeftAlone() ?? WhyNotByUs() ?? WhyItMayLive();
+    public Refusal? WhyNoRequest()
+    {
+        var why = WhyLeftAlone() ?? WhyNotByUs() ?? WhyItMayLive();
+
+        // A brake that ends with the wait after a boot needs nobody.
+        if (why is { Kind: AlarmKind.Brake } && BootWait.Of(s, v) is { } wait)
+            return Waits($"{host} is {_seems}: it is not fenced before {wait.Host} has ended its wait after the boot");
+        return why;
+    }
 
     private Refusal? WhyLeftAlone()
     {

@@ -66,6 +66,9 @@ public sealed class DecisionEngine
     /// <summary>Why nothing may be decided on this journal; null when it may.</summary>
     public string? ReadOnly => _journal.WhySuperseded ?? _journal.WhyDistrusted ?? _reader.WhyTooShort ?? _reader.WhyUnsigned;
 
+    /// <summary>Whether a heartbeat has shown that the cluster was recovered, and this member cannot read the new journal.</summary>
+    public bool IsSuperseded => _journal.WhySuperseded is not null;
+
     /// <summary>Whether the journal has been read to its end once. Entries learned after that are new.</summary>
     public bool HasRead => _reader.IsLoaded;
 

@@ -15,7 +15,8 @@ public static class LostMembers
         $"another host has recovered the cluster without {self}: {WayBack(self)}";
 
     /// <summary>How an excluded machine becomes a member again.</summary>
-    public static string WayBack(MemberName self) => $"run actorha member replace {self} on that host, and its actorha join command here";
+    public static string WayBack(MemberName self) =>
+        $"run actorha member replace {self} on that host, and here the command that it prints";
 
     /// <summary>The members to replace, witnesses first: a lost host alone has no majority, but with its old witness it has.</summary>
     public static IEnumerable<MemberName> InOrderOfReplacement(ClusterState s) => Of(s).OrderBy(s.Config.Hosts.ContainsKey);
@@ -63,7 +64,7 @@ public static class LostMembers
             no.Alarm(
                 AlarmKind.NoTolerance,
                 member.Value,
-                $"the cluster was recovered without {member}, and nothing can fail over: run actorha member replace {member}"
+                $"the cluster was recovered without {member}, and nothing can fail over: run actorha member replace {member} on a host"
                     + BeforePowerOn(s, member));
         return null;
     }

@@ -69,7 +69,8 @@ public static class DownGuests
         var isWatchdogEnough = s.Host(host).Watchdog is not null
             && WatchdogProtection.WhyNoProof(s, host) is null
             && !WatchdogRules.NeedsTwo(s, host);
-        return isWatchdogEnough ? LostHostOutlook.AwaitsWatchdog : LostHostOutlook.NeedsConfirmation;
+        if (isWatchdogEnough) return LostHostOutlook.AwaitsWatchdog;
+        return HasEachLevelHadItsTime(s, v, host) ? LostHostOutlook.NeedsConfirmation : LostHostOutlook.AwaitsFence;
     }
 
     /// <summary>The refusals that raise an alarm about a host.</summary>
@@ -94,7 +95,7 @@ public static class DownGuests
             LostHostOutlook.Maintenance => "nothing fails over during maintenance",
             LostHostOutlook.TiedToHost when SeemsWithoutPower(s, v, host) => $"what {host} had may run nowhere else",
             LostHostOutlook.NotFenced when brake is not null && v.IsHost => brake.Because,
-            LostHostOutlook.NeedsConfirmation when HasEachLevelHadItsTime(s, v, host) =>
+            LostHostOutlook.NeedsConfirmation =>
                 $"{host} cannot be proven off: disconnect it from power, then run actorha fence confirm {host}",
             _ when silence >= OverdueAfter + watchdogWait => $"{host} has been silent for more than {Spans.Of(OverdueAfter)}",
             _ => null,

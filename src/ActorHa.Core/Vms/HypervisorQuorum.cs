@@ -59,6 +59,13 @@ public static class HypervisorQuorum
         return null;
     }
 
+    /// <summary>The running host that has lowered the vote, if any.</summary>
+    public static MemberName? LoweredBy(ClusterState s, View v) => s.Config.Hosts.Keys
+        .Where(host => host == v.Self || v.Peer(host).IsHeard)
+        .Where(host => KnownVote(s, v, host) == DeviceVote.Lowered)
+        .Select(host => (MemberName?)host)
+        .FirstOrDefault();
+
     /// <summary>A host records a lowered vote and its return. The last host also records what it has found since each fence.</summary>
     internal static Decision? Report(ClusterState s, View v, Refusals no)
     {
@@ -106,7 +113,8 @@ public static class HypervisorQuorum
     private static string Describe(MemberName host, DeviceVote? before, DeviceVote now) => (before, now) switch
     {
         (_, DeviceVote.Lowered) => $"the QDevice does not vote, so {host} has lowered its vote: no host is powered on automatically",
-        (DeviceVote.Lowered, _) => $"the QDevice has its vote back on {host}",
+        (DeviceVote.Lowered, DeviceVote.Confirmed) => $"the QDevice has its vote back on {host}",
+        (DeviceVote.Lowered, _) => $"{host} no longer lowers the QDevice's vote, and does not know whether the QDevice votes",
         (_, DeviceVote.Confirmed) => $"the QDevice votes for {host}",
         (_, DeviceVote.NeverLowered) => $"{host} has no QDevice whose vote it would lower",
         _ => $"{host} waits for the QDevice's vote",

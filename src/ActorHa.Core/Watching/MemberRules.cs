@@ -91,7 +91,7 @@ internal static class MemberRules
         !s.Lost.IsEmpty && LostMembers.Of(s).Count() == s.Config.Hosts.Count + s.Config.Witnesses.Count - 1;
 
     /// <summary>Why a joined host is not admitted, as any member can tell from the journal; null if nothing there prevents it.</summary>
-    private static Refusal? WhyKeptOut(ClusterState s, View v, MemberName host)
+    public static Refusal? WhyKeptOut(ClusterState s, View v, MemberName host)
     {
         var fences = s.Host(host).Fences;
         if (fences >= s.Config.Policies.MaxFences)

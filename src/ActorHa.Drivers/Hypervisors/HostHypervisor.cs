@@ -219,6 +219,9 @@ public sealed class HostHypervisor
     public Task<(DeviceVote Vote, bool IsMissing)> LookAtDeviceAsync(CancellationToken cancel) => QuorumDevice.LookAtDeviceAsync(cancel);
 
     /// <inheritdoc/>
+    public Task<bool?> HasQuorumAsync(CancellationToken cancel) => QuorumDevice.HasQuorumAsync(cancel);
+
+    /// <inheritdoc/>
     public Task RestoreVoteAsync(bool isOtherHostRunning, CancellationToken cancel) =>
         QuorumDevice.RestoreVoteAsync(isOtherHostRunning, cancel);
 

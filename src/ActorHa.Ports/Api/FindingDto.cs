@@ -13,4 +13,8 @@ public sealed record FindingDto(string Check, string Subject, bool IsSerious, st
     /// <summary>The guest that is unprotected for this reason. Left out of the JSON where there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Guest { get; init; }
+
+    /// <summary>The status's <see cref="StatusDto.Situation"/> explains it. Left out of the JSON otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Folded { get; init; }
 }

@@ -50,7 +50,7 @@ public sealed record StatusDto(
     /// <summary>Hosts that have not yet given their VMs back after <c>actorha unprotect</c>; null outside observe mode.</summary>
     public IReadOnlyList<string>? GivingBack { get; init; }
 
-    /// <summary>A summary of the outage while a host is down; null otherwise.</summary>
+    /// <summary>A summary of the outage while a host is down or a quorum is missing; null otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SituationDto? Situation { get; init; }
 
@@ -127,6 +127,10 @@ public sealed record AlarmDto(string Name, string Because, DateTimeOffset? Since
     /// </summary>
     [System.Text.Json.Serialization.JsonIgnore]
     public string? Subject { get; init; }
+
+    /// <summary>The status's <see cref="StatusDto.Situation"/> explains it. Left out of the JSON otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Folded { get; init; }
 }
 
 /// <summary>A blocked action.</summary>
@@ -177,6 +181,10 @@ public sealed record MemberDto(
     /// <summary>The cluster was recovered without this member, which is not replaced yet. Left out of the JSON otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Excluded { get; init; }
+
+    /// <summary>One of <see cref="ProxmoxQuorumText"/>'s states. Left out of the JSON where none is reported.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ProxmoxQuorum { get; init; }
 
     /// <summary>The guests on this host that the cluster does not manage. Left out of the JSON where none is recorded.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -47,6 +47,7 @@ public static class ClusterChecks
         .. All.SelectMany(check => check(cluster))
             .Where(finding => finding.IsSerious || !cluster.Config.Accepts(finding.Check, finding.Subject))
             .DistinctBy(finding => (finding.Check, finding.Subject, finding.Problem))
+            .Select(finding => Fold(finding, cluster.Status.Situation))
             .OrderByDescending(finding => finding.IsSerious),
     ];
 
@@ -55,7 +56,18 @@ public static class ClusterChecks
     /// </summary>
     private static IEnumerable<FindingDto> Alarms(CheckedCluster c) => c.Status.Alarms.Concat(c.Site.Alarms)
         .Where(alarm => alarm.Name != "not-protected")
-        .Select(alarm => new FindingDto(alarm.Name, c.Status.Cluster, IsSerious(alarm), alarm.Because, $"actorha alarm {alarm.Name}"));
+        .Select(alarm => new FindingDto(alarm.Name, c.Status.Cluster, IsSerious(alarm), alarm.Because, $"actorha alarm {alarm.Name}")
+        {
+            Folded = c.Status.Situation?.Explains(alarm) == true,
+        });
+
+    /// <summary>Marks what only says again that a member is missing.</summary>
+    private static FindingDto Fold(FindingDto finding, SituationDto? situation) => finding.Check switch
+    {
+        "last-host" when situation is not null => finding with { Folded = true },
+        "member" or "fencing" when situation?.IsAbout(finding.Subject) == true => finding with { Folded = true },
+        _ => finding,
+    };
 
     private static IEnumerable<FindingDto> LastHost(CheckedCluster c) => c.Status.RecoveryAdvice is { } advice
         ? [new("last-host", c.Status.Member, true, "it reaches no other member, so it starts no guest", $"bring one back. {advice}")]
@@ -70,10 +82,10 @@ public static class ClusterChecks
         foreach (var member in c.Site.Members.Where(member => !lost.Contains(member.Name)))
         {
             if (member.Version.Length == 0 && member.Word is null)
-                yield return new("member", member.Name, true, "it has not joined", $"actorha member add {member.Name}");
+                yield return new("member", member.Name, true, "it has not joined", $"on a host: actorha member add {member.Name}");
             else if (member.Word is null && c.Late.Contains(member.Name))
                 yield return new("member", member.Name, false, $"it is running, but was not checked: {member.WhyNot}", "run doctor again");
-            else if (member.Word is null && c.Status.Situation is { } situation && situation.Host == member.Name)
+            else if (member.Word is null && c.Status.Situation is { } situation && situation.IsAbout(member.Name))
                 yield return new("member", member.Name, true, $"{situation.Headline}. {situation.Detail}", situation.Command ?? "wait");
             else if (member.Word is null)
                 yield return new("member", member.Name, true, $"it was not checked: {member.WhyNot}", HowToSeeAgent(c, member.Name));

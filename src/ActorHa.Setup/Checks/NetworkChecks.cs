@@ -84,7 +84,7 @@ internal static class NetworkChecks
                     "witness-on-host",
                     $"{witness.Name} is a guest of this host ({guest}): "
                     + $"losing {machine.Name} would lose two votes, and nothing would fail over",
-                    $"move it to another machine: actorha member replace {witness.Name} ADDRESS");
+                    $"move it to another machine: actorha member replace {witness.Name} ADDRESS, on a host");
         }
     }
 
@@ -97,7 +97,7 @@ internal static class NetworkChecks
             yield return machine.Serious(
                 "witness-distance",
                 $"{measured}, and beyond {Units.Print(WitnessDistance.Limit)} a failover may be late or fail",
-                $"move it to a nearer machine: actorha member replace {machine.Name} ADDRESS");
+                $"move it to a nearer machine: actorha member replace {machine.Name} ADDRESS, on a host");
         var changes = NewSiteKeys.ForDistance(machine.Config.Timers, roundTrip).Select(each => $"{each.Key}={each.Value}").ToList();
         if (changes.Count > 0)
             yield return machine.Warning(

@@ -47,7 +47,7 @@ internal static class StorageChecks
         select machine.Serious(
             "data-in-memory",
             $"{folder} is kept in memory, so {machine.Name} loses its part of the journal at each boot",
-            "turn the read-only overlay off, or mount a disk there; if the data is lost, run actorha member replace");
+            "turn the read-only overlay off, or mount a disk there; if the data is lost, run actorha member replace on a host");
 
     /// <summary>The servers that hold guests' disks. A mount has the address even if its server is configured by name.</summary>
     private static IEnumerable<(string Storage, string? Server)> Servers(CheckedMachine machine)

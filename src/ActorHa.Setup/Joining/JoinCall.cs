@@ -57,7 +57,7 @@ internal sealed class JoinCall(IPEndPoint server, Func<string, X509Certificate2,
         catch (Exception e) when (e is IOException or SocketException or AuthenticationException or JsonException or CryptographicException
             || (e is OperationCanceledException && !cancel.IsCancellationRequested))
         {
-            var why = e is OperationCanceledException ? "no answer" : e.Message;
+            var why = FailureText.OfConnection(e);
             throw new SetupException(
                 $"{server} cannot be asked ({why}): check that TCP port {server.Port} is open between the members", e);
         }

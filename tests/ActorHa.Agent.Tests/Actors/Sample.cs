@@ -45,7 +45,7 @@ internal sealed class Sample(IActorRef audience) : StateMachineActor<Do>
                 break;
             case Do.Say(var text): audience.Tell(text); break;
             case Do.SayWaited: audience.Tell($"waited {Waited.TotalSeconds:0.#} s"); break;
-            case Do.Perform(var effect): Pipe(async _ => new Do.Say(await effect), e => new Do.Say($"refused: {e.Message}")); break;
+            case Do.Perform(var effect): Pipe(async _ => new Do.Say(await effect), why => new Do.Say($"refused: {why}")); break;
         }
     }
 }

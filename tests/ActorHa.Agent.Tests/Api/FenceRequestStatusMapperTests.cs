@@ -63,7 +63,7 @@ public sealed class FenceRequestStatusMapperTests
         var at = DateTimeOffset.UnixEpoch.AddMinutes(index);
         _state = _state.Evolve([next], index);
         _readModel.Keep(new JournalEntry(1, index, $"{index}", Self, at, "rule", "because", [], "", "", [next]), at);
-        var view = new View { Self = Self, Run = Run };
+        var view = new View { Self = Self, Run = Run, Quorate = true };
         _readModel.Publish(new DecisionSnapshot(_state, new JournalHead(1, index, ""), index, view, [], null));
         return Page().Members.Single(m => m.Name == Host.Value).FenceRequest;
     }

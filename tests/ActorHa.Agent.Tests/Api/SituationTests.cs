@@ -84,6 +84,7 @@ public sealed class SituationTests
     {
         var view = new View { Self = Self, Run = new("run"), Quorate = true, Now = default(Instant) + TimeSpan.FromMinutes(silentMinutes) };
         view = view with { Peers = view.Peers.Add(Host, new() { Verdict = Verdict.Silent, Evidence = "", HeardAt = default(Instant) }) };
+        view = view with { Learned = view.Learned.Add(_state.Index, default) };
         _readModel.Publish(new(_state, new(1, _state.Index, ""), _state.Index, view, [new(Host.Value, "because", alarm)], null));
         var who = new MemberIdentity(Self, "pony", true, new BootId(""), view.Run, [], "", "0");
         var beats = new HeartbeatCounters(0, 0, 0, 0, new Dictionary<BeatRefusal, long>());

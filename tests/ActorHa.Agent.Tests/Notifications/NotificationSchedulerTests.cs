@@ -9,6 +9,7 @@ public sealed class NotificationSchedulerTests
     private static readonly NotificationItem Unprotected = new(
         "alarm/not-protected/applejack", "not-protected", "applejack cannot be fenced", Lasts: true);
     private static readonly NotificationItem Recovered = new("recovery/1/17", "recovery", "mail runs on rainbowdash", Lasts: false);
+    private static readonly NotificationItem Folded = Unprotected with { FollowsFrom = ["lost/applejack/"] };
     private readonly NotificationScheduler _gateway = new("pony", "witness");
     private readonly List<Notice> _sent = [];
     private TimeSpan _now;
@@ -39,6 +40,29 @@ public sealed class NotificationSchedulerTests
     public void A_vm_that_is_down_is_sent_as_an_alarm() => Assert.Equal(
         ["Alarm mail does not run"],
         Step(90, ("witness", [new NotificationItem("recovery/1/17/down", NotificationNames.VmDown, "mail does not run", Lasts: false)])));
+
+    [Fact]
+    public void An_alarm_under_a_cause_that_nobody_was_told_of_waits_two_minutes()
+    {
+        Assert.Empty(Step(115, ("witness", [Folded]), ("applejack", [Unprotected])));
+        Assert.Single(Step(10, ("witness", [Folded])));
+    }
+
+    [Fact]
+    public void An_alarm_that_ends_soon_after_its_cause_is_never_sent()
+    {
+        Assert.Empty(Step(100, ("witness", [Folded])));
+        Assert.Empty(Step(30, ("witness", [Unprotected])));
+        Assert.Single(Step(60, ("witness", [Unprotected])));
+    }
+
+    [Fact]
+    public void An_alarm_under_a_guest_that_is_down_is_sent_only_as_a_reminder()
+    {
+        var down = new NotificationItem("lost/applejack/1/0/down", NotificationNames.VmDown, "mail is down", Lasts: false);
+        Assert.Equal(["Alarm mail is down"], Step(3500, ("witness", [Folded, down])));
+        Assert.Equal(["Alarm applejack cannot be fenced"], Step(200, ("witness", [Folded])));
+    }
 
     [Fact]
     public void A_brief_alarm_is_not_notified() =>

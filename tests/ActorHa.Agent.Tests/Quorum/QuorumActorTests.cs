@@ -52,6 +52,32 @@ public sealed class QuorumActorTests
         Assert.Equal("Information: #51 witness: the agent of witness started", told[1]);
     }
 
+    /// <summary>Notifications report what follows the first state. From an empty one, they would send the whole journal as news.</summary>
+    [Fact]
+    public async Task A_new_member_that_hears_of_a_recovery_before_it_has_read_the_journal_takes_none_of_it_for_news()
+    {
+        const long Recovered = 100;
+        var journal = new MemoryJournalStore(new MemoryJournal());
+        var config = ClusterConfig.None with { Name = "pony", Witnesses = [Witness] };
+        Event[] events = [new ConfigurationApplied(1, "", "", config, "operator"), new JournalRestored("operator")];
+        var hash = JournalCodec.Hash(ClusterState.Empty.Evolve(events, 1));
+        var bytes = JournalCodec.Encode(new JournalEntry(
+            Recovered, 1, "elsewhere/1", new("applejack"), DateTimeOffset.UnixEpoch, "test", "", [], JournalHead.Empty.Hash, hash,
+            [.. events]));
+        await journal.AppendAsync(
+            JournalHead.Empty, new(Recovered, 1, JournalCodec.Hash(bytes)), bytes, TimeSpan.FromMinutes(1), CancellationToken.None);
+        var (readModel, now) = (new ClusterReadModel(), Agent.Os.MonotonicClock.System.Now);
+        using var stage = new ActorTestBed(TimeProvider.System);
+        var view = new View { Self = Witness, Run = new("run"), IsHost = false, Started = now, Now = now };
+        var engine = new DecisionEngine(view, new(Recovered, 0, ""), []);
+        Assert.True(engine.IsSuperseded);
+
+        var parts = new QuorumActorDependencies(journal, new Told(), new(), readModel, _ => { }, _ => { }, () => DateTimeOffset.UnixEpoch);
+        stage.Start(Props.Create(() => new QuorumActor(engine, parts, new ListLogger())), "quorum");
+        await Eventually.True(() => readModel.Now is { Head.Index: > 0, ReadOnly: null }, "the journal is read");
+        await Eventually.True(() => readModel.First is { Head.Index: > 0, ReadOnly: null }, "the first state has the journal's past");
+    }
+
     /// <summary>Whatever else wakes it: a second tick beside the first would bring a third, and soon nothing else would be heard.</summary>
     [Fact]
     public async Task The_decision_loop_has_only_one_pending_tick()

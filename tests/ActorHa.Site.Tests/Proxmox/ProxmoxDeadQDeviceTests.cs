@@ -23,7 +23,9 @@ public sealed class ProxmoxDeadQDeviceTests(ProxmoxSite site, ITestOutputHelper 
         await Lab.KillAsync(Survivor, "agent");
         await UntilAsync("the agent's next run", async () =>
             (await EventsAsync("witness")).Any(e => e is { Name: "AgentStarted", Host: Survivor }));
-        await DoctorSaysAsync("is set to 0");
+        await DoctorSaysAsync("only without the QDevice");
+        await UntilAsync("the witness to give the precaution", async () =>
+            (await Running.StatusAsync("witness"))?.Situation?.Detail.Contains("only without the QDevice") == true);
         var whileLowered = await EventsAsync("witness");
 
         await Lab.PowerOnAsync("applejack");

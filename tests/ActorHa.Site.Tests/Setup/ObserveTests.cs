@@ -16,7 +16,7 @@ public abstract class ObserveTests<TSite>(TSite site, ITestOutputHelper output) 
     protected async Task ObserveThreeFaultsAsync()
     {
         var files = Site.Files();
-        Assert.StartsWith("OBSERVE MODE", await ActorhaAsync("status || [ $? -eq 4 ]"));
+        Assert.Contains("The cluster is in observe mode", await ActorhaAsync("status || [ $? -eq 4 ]"));
         Assert.Contains("actorha protect", await ActorhaAsync("vm stop mail || [ $? -eq 1 ]"));
 
         var pulled = await OutageAsync(() => Lab.PowerOffAsync(Here), () => Site.PowerOnAsync(Here), TimeSpan.Zero);

@@ -60,6 +60,8 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
         Assert.Contains("quorum: yes", status);
         await AwaitHealthAsync();
         await AssertViewsAgreeAsync("pve1", GuestProtection.Protected);
+        var (code, text) = await Console.TryAsync("pve1", "fence probe zz");
+        Assert.Equal((Cli.ExitCodes.Bad, true), (code, text.Contains("there is no host zz")));
     }
 
     private async Task RecoverQuietlyAsync()
@@ -69,7 +71,23 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
         titles.ForEach(Say);
         Assert.Contains(titles, title => title.Contains("info: the recovery has ended: all guests run"));
         Assert.DoesNotContain(titles, title => title.Contains("ALARM"));
+        Assert.Contains("so the stop is not announced", await Console.ShellAsync("pve2", "journalctl -b -u actorha-agent --no-pager"));
+        Assert.InRange(titles.Count(title => title.Contains("recovered: ")), 0, 1);
     }
+
+    protected override async Task WithoutMajorityAsync()
+    {
+        var status = (await Console.TryAsync("pve1", "status")).Text;
+        Assert.Contains("mail may be down, and pve1 has no majority", status.Split('\n')[0]);
+        Assert.DoesNotMatch("ConnectTimeout|being powered off", status);
+        await AssertHeadlineAsync("pve1", "has no majority", "no-majority");
+    }
+
+    private Task AssertHeadlineAsync(string member, string words, string picture) => WithDashboardAsync(member, async (browser, page) =>
+    {
+        await Microsoft.Playwright.Assertions.Expect(page.Locator("#answer")).ToContainTextAsync(words);
+        await browser.CheckAsync(page, $"site-{picture}");
+    });
 
     protected override Task RecoveredAsync() =>
         AssertViewsAgreeAsync("pve1", GuestProtection.Unprotected, "actorha member replace witness");
@@ -85,9 +103,18 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
     private async Task PowerFailureAsync()
     {
         await Task.WhenAll(Members.Select(Lab.PowerOffAsync));
-        foreach (var member in Members.Reverse()) await Lab.PowerOnAsync(member);
+        var before = Notices().Count;
+
+        // pve1 is slow. It has power, so pve2 has to wait for it.
+        await Lab.PowerOnAsync("pve1");
+        await Lab.FreezeAsync("pve1");
+        foreach (var member in Members.Skip(1)) await Lab.PowerOnAsync(member);
+        await AwaitStatusAsync("pve2", "pve2 has just booted");
+        Assert.DoesNotContain("brake", (await Console.TryAsync("pve2", "status")).Text);
+        await AssertHeadlineAsync("pve2", "pve2 has just booted", "boot-wait");
+        await AwaitMailAsync("pve2");
+        Assert.DoesNotContain(Notices().Skip(before), notice => $"{notice["name"]}" is "brake" or "vm-down" or "vm-waits");
         await AwaitHealthAsync();
-        await AwaitMailAsync();
         await StepAsync("witness", "actorha status");
     }
 

@@ -18,6 +18,7 @@ public abstract class RecoveryProcedure(ITestOutputHelper output, string pageNam
         await SwitchWitnessAsync(isOn: false);
         await PullCordAsync("pve2");
         await AwaitStatusAsync("pve1", "actorha cluster recover");
+        await WithoutMajorityAsync();
         var recovery = await TypeAsync("pve1", Documented("actorha cluster recover"), question => question.Split(' ')[1]);
         Assert.Contains("It last had a majority at", recovery);
         Assert.Contains("mail runs on pve1", recovery);
@@ -33,6 +34,8 @@ public abstract class RecoveryProcedure(ITestOutputHelper output, string pageNam
         await Lab.PowerOnAsync("pve2");
         await Console.BootedAsync("pve2");
         await AssertRefusedAsync(startByHand);
+        await AwaitStatusAsync("pve2", "pve2 is no longer a member");
+        Assert.DoesNotMatch(@"cluster\s+recover|key-file", (await Console.TryAsync("pve2", "status")).Text);
         await StepAsync("pve1", "actorha member replace pve2");
         var join = TypeAsync("pve2", "actorha join TOKEN1", _ => null);
         while (!join.IsCompleted) await AssertRefusedAsync(startByHand);
@@ -46,6 +49,9 @@ public abstract class RecoveryProcedure(ITestOutputHelper output, string pageNam
         Assert.Contains(OwnSetting, await Console.ShellAsync("pve2", "cat /etc/actorha/actorha.conf"));
         Assert.Contains("ends observe mode", await TypeAsync("pve2", "actorha history --kind ProtectionBegan", _ => null));
     }
+
+    /// <summary>Runs while pve1 has no majority.</summary>
+    protected virtual Task WithoutMajorityAsync() => Task.CompletedTask;
 
     /// <summary>Runs while pve1 is the only member.</summary>
     protected virtual Task RecoveredAsync() => Task.CompletedTask;

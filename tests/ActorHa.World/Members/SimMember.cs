@@ -77,6 +77,9 @@ public sealed partial class SimMember : ILetterBox
     /// <summary>Its watchdog; it does nothing where none is configured.</summary>
     public SimWatchdog Watchdog { get; }
 
+    /// <summary>The peers whose heartbeats arrive, also before it has read the journal.</summary>
+    public IEnumerable<MemberName> Senders => Heart.Senders;
+
     /// <summary>Its copy of the journal.</summary>
     public SimCopy Copy { get; }
 

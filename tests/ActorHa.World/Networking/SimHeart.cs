@@ -22,6 +22,11 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
     private Beat _beat;
     private Datagram? _sent;
 
+    /// <summary>The peers whose heartbeats have arrived within ten seconds, as the agent's thread says it.</summary>
+    public IEnumerable<MemberName> Senders => _peers
+        .Where((_, i) => _heard[i].Sequence > 0 && member.Machine.Now - _heard[i].At < TimeSpan.FromSeconds(10))
+        .Select(peer => peer.Name);
+
     /// <summary>The agent begins to beat.</summary>
     public void Begin()
     {

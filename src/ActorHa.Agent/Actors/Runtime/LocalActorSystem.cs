@@ -133,6 +133,9 @@ internal sealed class ActorRuntime(TimeProvider time, ILogger log) : Akka.Actor.
 
 internal static partial class ActorLog
 {
+    [LoggerMessage(110, LogLevel.Error, "an actor's call has failed unexpectedly")]
+    public static partial void EffectFailed(ILogger log, Exception cause);
+
     [LoggerMessage(100, LogLevel.Warning,
         "the mailbox of {Actor} is full ({Capacity}): messages are dropped and counted until it has room, first a {Message}")]
     public static partial void MailboxFull(ILogger log, string actor, int capacity, string message);

@@ -55,8 +55,8 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
     /// Runs an effect on the thread pool, and sends its outcome to this actor. A failure or cancellation becomes a message too.
     /// </summary>
     /// <param name="effect">The effect. Its token is cancelled when the actor stops.</param>
-    /// <param name="failed">Turns an exception into a message.</param>
-    protected void Pipe(Func<CancellationToken, Task<TMessage>> effect, Func<Exception, TMessage> failed)
+    /// <param name="failed">Turns the reason of a failure into a message.</param>
+    protected void Pipe(Func<CancellationToken, Task<TMessage>> effect, Func<string, TMessage> failed)
     {
         var self = Self;
         var ended = _ended.Token;
@@ -100,8 +100,8 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
     /// <inheritdoc/>
     protected override void PostStop() => _ended.Cancel();
 
-    private static async Task<TMessage> OutcomeAsync(
-        Func<CancellationToken, Task<TMessage>> effect, Func<Exception, TMessage> failed, CancellationToken ended)
+    private async Task<TMessage> OutcomeAsync(
+        Func<CancellationToken, Task<TMessage>> effect, Func<string, TMessage> failed, CancellationToken ended)
     {
         try
         {
@@ -109,7 +109,8 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
         }
         catch (Exception failure) // A failed effect is reported as a message.
         {
-            return failed(failure);
+            if (FailureText.IsInternal(failure)) ActorLog.EffectFailed(_runtime.Log, failure);
+            return failed(FailureText.Of(failure));
         }
     }
 }

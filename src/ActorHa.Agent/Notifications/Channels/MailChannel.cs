@@ -135,7 +135,7 @@ internal static class MailChannel
             SmtpCommandException e => $"{server} refused the mail ({(int)e.StatusCode} {text})",
             _ when trust.Explain(failure, server) is { } reason => reason,
             SslHandshakeException => $"the TLS handshake with {server} failed: port 465 needs security = tls, 587 and 25 need starttls",
-            _ => $"the connection to {server} failed: {text}",
+            _ => $"the connection to {server} failed: {secrets.Clean(FailureText.Of(failure))}",
         };
     }
 

@@ -35,7 +35,8 @@ internal static class WebhookChannel
         }
         catch (HttpRequestException e)
         {
-            throw new NotificationDeliveryException(trust.Explain(e, server) ?? $"the request to {server} failed ({e.HttpRequestError})");
+            throw new NotificationDeliveryException(
+                trust.Explain(e, server) ?? $"the request to {server} failed: {FailureText.OfConnection(e)}");
         }
     }
 

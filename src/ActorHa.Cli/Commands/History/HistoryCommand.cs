@@ -15,9 +15,11 @@ internal static class HistoryCommand
         if (follow) call = call with { Terminal = call.Terminal.Following() };
         var (page, any) =
             (await AskAsync(call, selection, selection.Limit ?? MaxPageSize, selection.Limit is null ? "behind=0&" : ""), false);
+        var showsEachTry = json || evidence;
+        if (!showsEachTry && selection.Limit is { } most) page = await FilledAsync(call, selection, page, most);
         while (true)
         {
-            Print(call.Terminal, page, evidence, json);
+            Print(call.Terminal, showsEachTry ? page : page with { Entries = RepeatedStarts.Fold(page.Entries) }, evidence, json);
             any |= page.Entries.Count > 0;
             if (selection.Limit is not null || !page.More) break;
             page = await AskAsync(call, selection, MaxPageSize, HistorySelection.PlaceBehind(page));
@@ -34,7 +36,7 @@ internal static class HistoryCommand
     public static async Task<int> FoldAsync(CommandContext call, HistorySelection selection)
     {
         var page = await AskAsync(call, selection, MaxPageSize, "");
-        var groups = HistoryGroup.Of(page.Entries, []).Take(selection.Limit ?? MaxPageSize).Reverse().ToList();
+        var groups = HistoryGroup.Of(RepeatedStarts.Fold(page.Entries), []).Take(selection.Limit ?? MaxPageSize).Reverse().ToList();
         foreach (var group in groups.OrderBy(group => group.Entries[0].When))
         {
             if (group is { Title: { } title, Entries: [var first, .., var last] })
@@ -55,6 +57,15 @@ internal static class HistoryCommand
         static IEnumerable<string> Results(HistoryGroup group) => group.Entries.Skip(1)
             .Where(entry => entry.Step?.Vms is not null || ReferenceEquals(entry, group.Outcome))
             .Select(entry => $"    {entry.Because}");
+    }
+
+    /// <summary>The tries of a start that waits would fill the limit, so they count as one entry.</summary>
+    private static async Task<HistoryDto> FilledAsync(CommandContext call, HistorySelection selection, HistoryDto page, int limit)
+    {
+        if (!page.More || RepeatedStarts.Fold(page.Entries).Count == page.Entries.Count) return page;
+        page = await AskAsync(call, selection, MaxPageSize, "");
+        var folded = RepeatedStarts.Fold(page.Entries);
+        return page with { Entries = [.. folded.TakeLast(limit)], More = page.More || folded.Count > limit };
     }
 
     private static string At(HistoryEntryDto entry) => $"{entry.When.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";

@@ -16,7 +16,8 @@ internal static class DashboardActionText
     }
 
     /// <summary>The actions on a host that can work now.</summary>
-    public static IEnumerable<DashboardAction> Of(MemberDto host, DashboardSnapshot picture) => Possible(Candidates(host), picture);
+    public static IEnumerable<DashboardAction> Of(MemberDto host, DashboardSnapshot picture) =>
+        Possible(Candidates(host, picture.Status), picture);
 
     /// <summary>The actions on the whole cluster that can work now.</summary>
     public static IEnumerable<DashboardAction> Of(DashboardSnapshot picture) =>
@@ -74,11 +75,12 @@ internal static class DashboardActionText
         if (vm.Wanted || vm.State == VmState.Active) yield return new(Stop, vm.Name);
     }
 
-    private static IEnumerable<DashboardAction> Candidates(MemberDto host)
+    private static IEnumerable<DashboardAction> Candidates(MemberDto host, StatusDto status)
     {
+        var couldTakeItsVms = status.Members.Any(other => other != host && IsOnline(other) && MemberStatusText.WhyNoVms(other) is null);
         if (host is { Off: true, Excluded: false }) yield return new(PowerOn, Host: host.Name);
         if (host.Standby is not null) yield return new(StandbyOff, Host: host.Name);
-        else if (IsOnline(host)) yield return new(StandbyOn, Host: host.Name);
+        else if (IsOnline(host) && couldTakeItsVms) yield return new(StandbyOn, Host: host.Name);
     }
 
     private static (StatusLabel, string) Until(bool isDone, string done, string meanwhile) =>

@@ -34,8 +34,7 @@ internal sealed record GuestRow(ListedGuestDto Guest, VmDto? Vm)
     public string Note(DashboardSnapshot picture)
     {
         if (Vm is { IsLost: true } || (Guest.Managed && picture.Status.Observing)) return "";
-        var isOfHost = picture.Forecast.Hosts.Any(host => host.Obstacle == Guest.Reason);
         var isUnusual = State.Tone is StatusTone.Bad or StatusTone.Warn;
-        return isUnusual || isOfHost || Guest.Reason.Length == 0 ? Vm?.Reason ?? "" : Guest.Explanation;
+        return isUnusual || Guest.Reason.Length == 0 ? Vm?.Reason ?? "" : Guest.Explanation;
     }
 }

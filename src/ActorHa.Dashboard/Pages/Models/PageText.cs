@@ -30,6 +30,13 @@ internal static class PageText
 {
     public static string Class(StatusTone tone) => tone.ToString().ToLowerInvariant();
 
+    public static StatusTone ToneOf(StatusHeadline headline) => headline.Tone switch
+    {
+        HeadlineTone.Good => StatusTone.Good,
+        HeadlineTone.Warning => StatusTone.Warn,
+        _ => StatusTone.Bad,
+    };
+
     /// <summary>Removes characters that reorder or hide text.</summary>
     public static string Plain(string? text) => PlainText.Of(text);
 

@@ -17,15 +17,15 @@ internal sealed record Problem(string Text, bool IsSerious)
     /// <summary>The problems that neither the headline nor the table of guests shows, each once.</summary>
     public static List<Problem> AllOf(DashboardSnapshot picture)
     {
-        var (status, away) = (picture.Status, picture.Status.Situation?.Host);
+        var status = picture.Status;
         if (status.Starting) return [];
         var inTable = status.Vms.Where(vm => !vm.IsLost).Select(vm => $"{vm.Name} {vm.Reason}").ToHashSet();
         var alarms = picture.Alarms.Where(alarm => !IsInHeadline(alarm, status) && !inTable.Contains(alarm.Because)).ToList();
         var unfenced = alarms.Where(alarm => KindOf(alarm) == AlarmKind.NotProtected).Select(alarm => alarm.Subject).ToHashSet();
         var absent = alarms.Where(alarm => KindOf(alarm) is AlarmKind.NoTolerance or AlarmKind.AgentSilent).Select(alarm => alarm.Subject);
-        HashSet<string?> explained = [away, .. absent];
-        var findings = picture.Findings.Where(finding => !IsShown(finding)).GroupBy(finding => (finding.Problem, finding.IsSerious));
-        var waits = status.Refusals.Where(wait => wait.Subject != away && !inTable.Contains(wait.Because));
+        HashSet<string?> explained = [.. absent];
+        var findings = FindingGroup.Of(picture.Findings.Where(finding => !finding.Folded && !IsShown(finding)));
+        var waits = status.Refusals.Where(wait => status.Situation?.IsAbout(wait.Subject) != true && !inTable.Contains(wait.Because));
         IEnumerable<Problem> all =
         [
             .. alarms.Select(alarm => new Problem(alarm.Because, !KindOf(alarm).IsWarning()) { Alarm = alarm }),
@@ -36,23 +36,20 @@ internal sealed record Problem(string Text, bool IsSerious)
 
         bool IsShown(FindingDto finding) => finding.Check switch
         {
-            "guests" or "last-host" => true,
+            "guests" => true,
             "member" => explained.Contains(finding.Subject),
-            "fencing" => finding.Subject == away || unfenced.Contains(finding.Subject),
+            "fencing" => unfenced.Contains(finding.Subject),
             _ => finding.Guest is not null && !status.Observing,
         };
     }
 
     /// <summary>Whether the headline already says what an alarm says. It then links to the alarm's runbook.</summary>
     public static bool IsInHeadline(AlarmDto alarm, StatusDto status) => status.Situation is { } situation
-        ? alarm.Subject == situation.Host && KindOf(alarm).FollowsFromAbsence()
+        ? situation.Explains(alarm)
         : status.Quorate && KindOf(alarm) is AlarmKind.Maintenance or AlarmKind.ClusterStopped;
 
     private static AlarmKind KindOf(AlarmDto alarm) => AlarmKinds.Named(alarm.Name);
 
-    private static Problem OfSameFindings(IGrouping<(string Problem, bool IsSerious), FindingDto> same) =>
-        new($"{string.Join(", ", same.Select(finding => finding.Subject))}: {same.Key.Problem}", same.Key.IsSerious)
-        {
-            Fixes = [.. same.Select(finding => finding.Fix.Replace('\n', ' ')).Distinct()],
-        };
+    private static Problem OfSameFindings(FindingGroup same) =>
+        new(same.Text, same.IsSerious) { Fixes = [.. same.Fixes.Select(fix => fix.Replace('\n', ' '))] };
 }

@@ -28,7 +28,7 @@ internal sealed class FenceDeviceTls
     /// <summary>Why a handshake has failed, and what to do.</summary>
     public string Explain(Exception failure) => Interlocked.Exchange(ref _distrust, null)
         ?? $"the TLS handshake fails{(_offersOld ? "" : "; old firmware may need old-ciphers = yes")} "
-            + $"({failure.GetBaseException().Message})";
+            + $"({FailureText.OfConnection(failure)})";
 
     /// <summary>
     /// Allows the AES suites of TLS 1.3, and older AES suites that authenticate the server. .NET's own list lacks RSA key exchange.

@@ -106,7 +106,7 @@ internal sealed class JsonEndpoint : IDisposable
             var why = e.HttpRequestError == HttpRequestError.SecureConnectionError ? _tls?.Explain(e) : null;
             var isBroken = e.HttpRequestError is HttpRequestError.ResponseEnded or HttpRequestError.InvalidResponse
                 || (e.HttpRequestError == HttpRequestError.Unknown && e.InnerException is IOException);
-            throw new FenceDeviceException(why ?? e.GetBaseException().Message) { IsBrokenAnswer = isBroken };
+            throw new FenceDeviceException(why ?? FailureText.OfConnection(e)) { IsBrokenAnswer = isBroken };
         }
         // HttpClient does not wrap the error of a connection that is reset as soon as it is made.
         catch (SocketException e)

@@ -146,9 +146,8 @@ internal sealed class EtcdChannel : IDisposable
     {
         if (late)
             return new EtcdCallException(EtcdCallException.DeadlineExceeded, $"no answer within {timeout.TotalSeconds:0.###} s", fault);
-        if (fault is not RpcException refusal) return new EtcdCallException(EtcdCallException.Unavailable, fault.Message, fault);
-        // For a transport error, the innermost exception is the useful one: "connection refused", not "error starting a call".
-        var transport = refusal.Status.DebugException?.GetBaseException();
-        return new EtcdCallException((int)refusal.StatusCode, transport?.Message ?? refusal.Status.Detail, fault);
+        if (fault is not RpcException refusal) return new(EtcdCallException.Unavailable, FailureText.OfConnection(fault), fault);
+        var why = refusal.Status.DebugException is { } transport ? FailureText.OfConnection(transport) : refusal.Status.Detail;
+        return new EtcdCallException((int)refusal.StatusCode, why, fault);
     }
 }

@@ -46,6 +46,17 @@ public sealed class RealCorosyncTests
     }
 
     [NeedsFact(CorosyncCluster.Programs, root: true)]
+    public async Task A_vote_has_not_returned_because_corosync_has_stopped()
+    {
+        await using var cluster = new CorosyncCluster();
+        await BootAshAsync(cluster);
+        await LowerAsync(cluster);
+        cluster.Run("ash", "corosync-cfgtool -H --force");
+        await ProxmoxCalls.UntilAsync(() => Task.FromResult(!cluster.Status("ash").Contains("Quorate", StringComparison.Ordinal)));
+        Assert.Equal(DeviceVote.Lowered, (await cluster.NewAgent().LookAtDeviceAsync(None)).Vote);
+    }
+
+    [NeedsFact(CorosyncCluster.Programs, root: true)]
     public async Task The_vote_returns_with_the_device_and_a_reload_does_not_cost_the_quorum_for_good()
     {
         await using var cluster = new CorosyncCluster();
@@ -59,8 +70,10 @@ public sealed class RealCorosyncTests
         cluster.Run("ash", "corosync-cfgtool -R");
         await cluster.UntilAsync("ash", NotQuorate);
         Assert.Equal(DeviceVote.Lowered, (await agent.LookAtDeviceAsync(None)).Vote);
+        await ProxmoxCalls.UntilAsync(async () => await agent.HasQuorumAsync(None) == false);
         await agent.RestoreVoteAsync(isOtherHostRunning: false, None);
         await cluster.UntilAsync("ash", Quorate);
+        await ProxmoxCalls.UntilAsync(async () => await agent.HasQuorumAsync(None) == true);
 
         cluster.Run("witness", "qnetd");
         await ProxmoxCalls.UntilAsync(async () =>

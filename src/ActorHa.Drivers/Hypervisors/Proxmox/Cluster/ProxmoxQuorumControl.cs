@@ -95,12 +95,17 @@ internal sealed class ProxmoxQuorumControl(
             { IsLowered: true } => DeviceVote.Lowered,
             // A reload has put the vote back, and it is about to be lowered again.
             { Nodes: 1, IsQuorate: false } when device.IsChanged => DeviceVote.Lowered,
+            // corosync is restarting, and the vote is lowered again when it runs.
+            null when device.IsChanged => DeviceVote.Lowered,
             _ when hosts.IsCurrent && OtherNodes()?.TrueForAll(hosts.Has) != true => DeviceVote.NeverLowered,
             { Nodes: 1, IsQuorate: true, DeviceVotesHere: true } => DeviceVote.Confirmed,
             _ => DeviceVote.Unconfirmed,
         };
         return (vote, status is { DeviceVotesHere: false });
     }
+
+    /// <summary>See <see cref="Ports.IHasQuorumDevice.HasQuorumAsync"/>.</summary>
+    internal bool? LookAtQuorum() => files.HasOwnNode ? files.HasQuorum : null;
 
     /// <summary>See <see cref="Ports.IHasQuorumDevice.RestoreVoteAsync"/>.</summary>
     internal void RestoreVote(bool isOtherHostRunning)

@@ -9,6 +9,9 @@ internal sealed class ProxmoxQuorumDevice(ProxmoxQuorumControl quorum) : IHasQuo
     public Task<(DeviceVote Vote, bool IsMissing)> LookAtDeviceAsync(CancellationToken cancel) =>
         Task.Factory.StartNew(quorum.LookAtDevice, cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(cancel);
 
+    public Task<bool?> HasQuorumAsync(CancellationToken cancel) =>
+        Task.Factory.StartNew(quorum.LookAtQuorum, cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(cancel);
+
     public Task RestoreVoteAsync(bool isOtherHostRunning, CancellationToken cancel) => Task.Factory
         .StartNew(() => quorum.RestoreVote(isOtherHostRunning), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default)
         .WaitAsync(cancel);
