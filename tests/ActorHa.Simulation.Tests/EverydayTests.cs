@@ -81,6 +81,18 @@ public sealed class EverydayTests
     }
 
     [Fact]
+    public void Nobody_is_called_during_the_wait_after_a_boot() =>
+        Assert.All(Play("the power fails for 10 s, and applejack boots 300 s longer").Protected.Guests.Take(Voice),
+            guest => Assert.False(guest.CalledAfter < 120));
+
+    [Fact]
+    public void Wrong_advice_fails_the_table()
+    {
+        _with.WrongAdvice = "a person is called for nothing";
+        Assert.Contains(HarmKind.WrongAdvice, Unlisted(Prices.Fence | Prices.Majority | Prices.BootWait));
+    }
+
+    [Fact]
     public void A_lost_port_grace_fails_the_table()
     {
         const string Event = "the switch restarts for 25 s, and the port of applejack takes 30 s more";

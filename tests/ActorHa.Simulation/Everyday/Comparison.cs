@@ -23,6 +23,9 @@ public enum HarmKind
 
     /// <summary>A failed host's guest is not back sooner, and no person was called at once.</summary>
     NoHelp,
+
+    /// <summary>A person is called although waiting helps, or is advised to recover a cluster that is running.</summary>
+    WrongAdvice,
 }
 
 /// <summary>One worse result.</summary>
@@ -56,6 +59,7 @@ public sealed record Comparison(EverydaySite Site, EverydayEvent Event, Outcome 
     {
         var run = new EverydayRun(site);
         var outcome = run.PlayProtected(happening);
+        if (outcome.Breach is null) outcome.WrongAdvice ??= AdviceCheck.OfCalls(site, happening, outcome);
         return new(site, happening, outcome, new EverydayRun(site).PlayPlain(happening, outcome.Seconds)) { Story = run.Story };
     }
 
@@ -64,11 +68,12 @@ public sealed record Comparison(EverydaySite Site, EverydayEvent Event, Outcome 
     private IEnumerable<Harm> Harms()
     {
         if (Protected.Breach is { } breach) return [new(HarmKind.Breach, 0, null, breach)];
-        var off =
+        var ofSite =
             from host in Protected.Hosts.Index()
             where host.Item.IsOff && !Plain.Hosts[host.Index].IsOff
             select new Harm(HarmKind.HostOff, host.Index, null, $"{host.Item.Name} stays off");
-        return off.Concat(EverydaySite.Guests.SelectMany((guest, i) => HarmsOf(guest, Protected.Guests[i], Plain.Guests[i])));
+        if (Protected.WrongAdvice is { } advice) ofSite = ofSite.Append(new(HarmKind.WrongAdvice, 0, null, advice));
+        return ofSite.Concat(EverydaySite.Guests.SelectMany((guest, i) => HarmsOf(guest, Protected.Guests[i], Plain.Guests[i])));
     }
 
     private IEnumerable<Harm> HarmsOf(EverydayGuest guest, GuestOutcome with, GuestOutcome without)

@@ -18,6 +18,7 @@ internal sealed class EverydayRun
     private readonly Outcome _outcome = new();
     private readonly EverydaySite _site;
     private readonly SiteControls _controls;
+    private readonly AdviceCheck _advice;
 
     /// <summary>Every process that each guest has had.</summary>
     private readonly Dictionary<VmName, HashSet<SimGuest>> _processes =
@@ -30,6 +31,7 @@ internal sealed class EverydayRun
     {
         _site = site;
         _controls = new(_world, site);
+        _advice = new(_world, Reaches);
     }
 
     public IReadOnlyList<string> Story => _world.Story;
@@ -57,6 +59,19 @@ internal sealed class EverydayRun
             _outcome.Breach = _world.Audit.Breaches[0];
         }
         return Finish();
+    }
+
+    /// <summary>Whether a guest serves again within so many seconds, if the event takes no step after the given time.</summary>
+    public bool ComesBackUnattended(EverydayEvent happening, EverydayGuest guest, double from, double within)
+    {
+        _site.Protect(_world);
+        Begin(happening);
+        while (_outcome.Seconds < from) Advance();
+        if (AdviceCheck.LooksLikeAPulledCord(_site, _world.Hosts[guest.Home])) return false;
+        _controls.IsAbandoned = true;
+        var outcome = _outcome.Guests[EverydaySite.Guests.IndexOf(guest)];
+        while (outcome.NeedsPerson && _outcome.Seconds < from + within) Advance();
+        return !outcome.NeedsPerson;
     }
 
     /// <summary>The same site without agents. Each guest starts as soon as its own host has booted and has the storage.</summary>
@@ -109,8 +124,13 @@ internal sealed class EverydayRun
     {
         _world.Run(Step);
         _outcome.Seconds += Step;
-        foreach (var (i, guest) in EverydaySite.Guests.Index()) Watch(guest, _outcome.Guests[i]);
+        foreach (var (guest, outcome) in EverydaySite.Guests.Zip(_outcome.Guests))
+        {
+            Watch(guest, outcome);
+            NoteCall(guest, outcome);
+        }
         foreach (var host in _world.Hosts) Watch(host, _outcome.Hosts[host.Number]);
+        _outcome.WrongAdvice ??= _advice.OfRecovery();
     }
 
     private void Watch(EverydayGuest guest, GuestOutcome outcome)
@@ -134,7 +154,12 @@ internal sealed class EverydayRun
         }
 
         outcome.Down += Step;
-        if (outcome.CalledAfter is null && _world.Members.Any(member => Calls(member, guest))) outcome.CalledAfter = outcome.Down;
+    }
+
+    private void NoteCall(EverydayGuest guest, GuestOutcome outcome)
+    {
+        if (outcome.CalledAt is null && _world.Members.Any(member => Calls(member, guest)))
+            (outcome.CalledAt, outcome.CalledAfter) = (_outcome.Seconds, outcome.Down);
     }
 
     private void Watch(SimMember host, HostOutcome outcome)

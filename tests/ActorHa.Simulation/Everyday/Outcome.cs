@@ -16,6 +16,9 @@ public sealed class Outcome
 
     /// <summary>The guarantee that was broken; null = none.</summary>
     public string? Breach { get; set; }
+
+    /// <summary>The first advice that was wrong; null = none.</summary>
+    public string? WrongAdvice { get; set; }
 }
 
 /// <summary>What has become of one guest.</summary>
@@ -41,6 +44,9 @@ public sealed record GuestOutcome(string Name)
 
     /// <summary>How long it had been down when a member first found that it needs a person; null = none did.</summary>
     public double? CalledAfter { get; set; }
+
+    /// <summary>When that was, counted from the event's beginning.</summary>
+    public double? CalledAt { get; set; }
 }
 
 /// <summary>What has become of one host.</summary>

@@ -27,6 +27,9 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
     /// <summary>How many of the event's steps are still to come.</summary>
     public int PendingSteps { get; private set; }
 
+    /// <summary>The steps that are still to come are left out, so every fault stays.</summary>
+    public bool IsAbandoned { get; set; }
+
     /// <summary>A member's machine.</summary>
     public SimMachine Machine(int member) => world.Members[member].Machine;
 
@@ -40,7 +43,7 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
         world.Time.After(TimeSpan.FromSeconds(seconds), () =>
         {
             PendingSteps--;
-            step();
+            if (!IsAbandoned) step();
         });
     }
 
