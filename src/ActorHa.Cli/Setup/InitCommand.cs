@@ -48,7 +48,7 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         List<IssuedToken> tokens = [];
         foreach (var member in missing)
             tokens.Add(await machine.IssueTokenAsync(settings, member, config.Witnesses.Contains(new(member.Name))));
-        if (!options.Json) tokens.ForEach(machine.Print);
+        if (!options.Json) tokens.ForEach(token => machine.Print(token));
         call.Terminal.Out.WriteLine();
         machine.Print("Then run actorha doctor. When you are ready, actorha protect ends observe mode and protects the guests.");
         foreach (var line in InitWatchdogQuestion.NextSteps(config)) machine.Print(line);

@@ -61,7 +61,7 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
             await ApplyAsync(current, isWitness ? ConfigEdits.AddWitness(current.Text, name) : WithHost(current, config, name, wanted));
         }
 
-        machine.Print(await machine.IssueTokenAsync(settings, member, isWitness));
+        machine.Print(await machine.IssueTokenAsync(settings, member, isWitness), mayHaveContainer: true);
         return ExitCodes.Ok;
     }
 
@@ -88,7 +88,7 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
         if (machine.IsProxmox)
             foreach (var line in ProxmoxReplacement.Steps(call.Terminal.Host, MemberAddress.AllOf(settings)[0], member, isWitness))
                 machine.Print(line);
-        machine.Print(await machine.IssueTokenAsync(settings, member, isWitness));
+        machine.Print(await machine.IssueTokenAsync(settings, member, isWitness), mayHaveContainer: true);
         return ExitCodes.Ok;
     }
 

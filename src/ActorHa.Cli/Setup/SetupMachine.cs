@@ -175,13 +175,14 @@ internal sealed class SetupMachine(CommandContext call)
     }
 
     /// <summary>Prints the commands that use a token.</summary>
-    public void Print(IssuedToken issued)
+    public void Print(IssuedToken issued, bool mayHaveContainer = false)
     {
         Print("");
         Print($"On {issued.Member} ({issued.Address}), run within {JoinTokenStore.Lifetime.TotalMinutes:0} minutes:");
         Print($"  actorha join {issued.Token}");
         if (!issued.IsWitness) return;
         Print("or, with Docker or Podman instead of the package (docs/witness.md):");
+        if (mayHaveContainer) Print($"  {WitnessContainer.RemoveCommand}");
         foreach (var line in WitnessContainer.RunCommand(issued.Token)) Print($"  {line}");
     }
 

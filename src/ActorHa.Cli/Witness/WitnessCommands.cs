@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using ActorHa.Cli.Commands;
 using ActorHa.Ports.Api;
@@ -15,7 +14,7 @@ internal static class WitnessCommands
 
     public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act)
     {
-        var run = new Command(Run, $"Run etcd and the agent; the first start joins with the token in {WitnessContainer.TokenVariable}");
+        var run = new Command(Run, $"Run etcd and the agent; a new or excluded volume joins with {WitnessContainer.TokenVariable}");
         var health = new Command(Health, "Check that etcd runs and the agent has quorum; exits with code 1 if not");
         act(run, (call, _) => RunAsync(call));
         act(health, (call, _) => CheckHealthAsync(call));
@@ -35,7 +34,7 @@ internal static class WitnessCommands
             using var volume = WitnessVolume.Open(terminal.Host);
             var log = new ContainerLog(terminal.Out);
             var services = new ServiceSupervisor(terminal.Host, log, terminal.Clock).RunAsync(stop.Token);
-            var isRefused = !await JoinAsync(terminal, log, stop.Token) && !stop.IsCancellationRequested;
+            var isRefused = !await new ContainerJoin(call with { Cancel = stop.Token }, log).RunAsync() && !stop.IsCancellationRequested;
             if (isRefused) await stop.CancelAsync();
             await services;
             return isRefused ? ExitCodes.Refused : ExitCodes.Ok;
@@ -73,28 +72,5 @@ internal static class WitnessCommands
         {
             return e.Message;
         }
-    }
-
-    /// <summary>The join is a process of its own, so that its memory is free afterwards. Returns whether the volume has joined.</summary>
-    private static async Task<bool> JoinAsync(Terminal terminal, ContainerLog log, CancellationToken stop)
-    {
-        const string Source = "join", Variable = WitnessContainer.TokenVariable;
-        var files = new SetupFiles(terminal.Host);
-        if (File.Exists(files.Member) && !File.Exists(files.Joining))
-        {
-            log.Write(Source, "this volume has joined already, so no token is used");
-            return true;
-        }
-
-        var token = terminal.Variable(Variable) ?? "";
-        var file = token.Length > 0 ? "-" : terminal.Variable($"{Variable}_FILE");
-        if (string.IsNullOrEmpty(file))
-        {
-            log.Write(Source, $"this volume has not joined a cluster: set {Variable} to the token that actorha init has printed");
-            return false;
-        }
-
-        var start = new ProcessStartInfo(terminal.Host.At("/usr/bin/actorha"), ["join", "--token-file", file]);
-        return await new ChildProcess(Source, log, terminal.Clock).RunAsync(start, token, stop) == ExitCodes.Ok;
     }
 }

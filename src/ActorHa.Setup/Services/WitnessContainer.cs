@@ -23,6 +23,9 @@ public static class WitnessContainer
     /// <summary>Whether this machine is such a container.</summary>
     public static bool IsThis(LocalMachine host) => File.Exists(host.At(Marker));
 
+    /// <summary>The command that removes an earlier container, if there is one. Its volume stays.</summary>
+    public const string RemoveCommand = "docker rm --force actorha-witness";
+
     /// <summary>The lines of the command that creates the container.</summary>
     public static IEnumerable<string> RunCommand(string token) =>
     [

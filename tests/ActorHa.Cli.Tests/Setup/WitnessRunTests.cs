@@ -50,10 +50,31 @@ public sealed class WitnessRunTests : IDisposable
     [InlineData("ah1-used", "join: ah1-used is refused")]
     public async Task A_new_volume_needs_a_token_that_is_accepted(string? token, string cause)
     {
-        _machine.With("/usr/bin/actorha", "#!/bin/sh\necho $(cat) is refused >&2\nexit 1\n");
-        File.SetUnixFileMode(_machine.Host.At("/usr/bin/actorha"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        JoinIs("echo $(cat) is refused >&2; exit 1");
         Assert.Equal(ExitCodes.Refused, await RunAsync(token));
         Assert.Contains(cause, $"{_printed}");
+    }
+
+    [NeedsFact("sh")]
+    public async Task A_join_that_dies_without_a_word_is_logged()
+    {
+        JoinIs("cat >/dev/null; kill -SEGV $$");
+        Assert.Equal(ExitCodes.Refused, await RunAsync("ah1-new"));
+        Assert.Contains("actorha join has failed with exit code 139, by signal 11", $"{_printed}");
+    }
+
+    [NeedsFact("sh")]
+    public async Task An_excluded_volume_uses_the_token_and_keeps_running_if_that_is_refused()
+    {
+        JoinIs("echo $(cat) is refused >&2; exit 1");
+        _machine.Found();
+        await using var agent = await FakeAgent.StartAsync();
+        agent.Answers["GET /status"] = Samples.InTrouble with { Situation = new("witness", "", "", null, false) { Kind = "excluded" } };
+        var run = RunAsync("ah1-old", agent.Socket);
+        await AwaitLogAsync("for a new token, run actorha member replace");
+        Assert.Contains("join: ah1-old is refused", Services.ReadLog());
+        await _stop.CancelAsync();
+        Assert.Equal(ExitCodes.Ok, await run);
     }
 
     [NeedsFact("sh")]
@@ -108,9 +129,20 @@ public sealed class WitnessRunTests : IDisposable
         Assert.Contains("another container uses it", $"{_printed}");
     }
 
-    private Task<int> RunAsync(string? token = null)
+    private void JoinIs(string script)
     {
-        string? Variable(string name) => name == WitnessContainer.TokenVariable ? token : null;
+        _machine.With("/usr/bin/actorha", $"#!/bin/sh\n{script}\n");
+        File.SetUnixFileMode(_machine.Host.At("/usr/bin/actorha"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+    }
+
+    private Task<int> RunAsync(string? token = null, string? socket = null)
+    {
+        string? Variable(string name) => name switch
+        {
+            WitnessContainer.TokenVariable => token,
+            "ACTORHA_SOCKET" => socket ?? _machine.Host.At("/run/no-agent"),
+            _ => null,
+        };
         var terminal = new Terminal { Out = _printed, Error = _printed, In = TextReader.Null, Host = _machine.Host, Variable = Variable };
         return Task.Run(() => new CommandLine(terminal).RunAsync(["witness", "run"], _stop.Token));
     }

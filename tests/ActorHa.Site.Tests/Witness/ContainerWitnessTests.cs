@@ -65,9 +65,13 @@ public sealed class ContainerWitnessTests(ITestOutputHelper output) : IAsyncLife
         await WriteBundleAsync();
         await ReplaceAsync();
         await FailOverAsync();
+        await RecoverAsync();
+        await LeaveAsync();
     }
 
     private static string RunCommandIn(string printed) => Regex.Match(printed, "docker run.*\n.*").Value;
+
+    private static string RemoveCommandIn(string printed) => Regex.Match(printed, "(?<=docker )rm .*").Value;
 
     private async Task<string> SetUpAsync()
     {
@@ -155,6 +159,7 @@ public sealed class ContainerWitnessTests(ITestOutputHelper output) : IAsyncLife
         await Witness.RunAsync($"volume rm --force {Container}");
         (int Code, string Text) result = (1, "");
         await UntilAsync("a new token", async () => (result = await Hosts.TryAsync(First, "member replace witness --yes")).Code == 0);
+        await Witness.RunAsync(RemoveCommandIn(result.Text));
         await JoinAsync(RunCommandIn(result.Text));
     }
 
@@ -164,6 +169,29 @@ public sealed class ContainerWitnessTests(ITestOutputHelper output) : IAsyncLife
         await AwaitMailAsync(Second);
         var report = await Lab.RefereeAsync();
         Assert.True(report.Clean, report.ToText());
+    }
+
+    /// <summary>The first host is off already. The old container then joins again, by the commands that the last host prints.</summary>
+    private async Task RecoverAsync()
+    {
+        await Witness.RunAsync($"stop {Container}");
+        await UntilAsync("the advice", async () => (await Site.StatusAsync(Second))?.RecoveryAdvice is not null);
+        var terminal = new RootTerminal(Lab, Say);
+        var (code, screen) = await terminal.TypeAsync(Second, "actorha cluster recover", question => question.Split(' ')[1]);
+        Assert.True(code == 0, screen);
+
+        await Witness.RunAsync($"start {Container}");
+        await AwaitLogAsync("for a new token, run actorha member replace");
+        Assert.StartsWith("witness is no longer a member", (await Witness.TryAsync($"exec {Container} actorha status")).Text);
+        var printed = await Hosts.RunAsync(Second, "member replace witness --yes");
+        await Witness.RunAsync(RemoveCommandIn(printed));
+        await JoinAsync(RunCommandIn(printed));
+        await AwaitLogAsync("the cluster has gone on without this volume");
+        await AwaitMailAsync(Second);
+    }
+
+    private async Task LeaveAsync()
+    {
         await Lab.PowerOffAsync(Second);
         await UntilAsync("the health check to fail without a majority", async () => !await Witness.IsHealthyAsync());
         Assert.Contains("can be removed", await Witness.ExecAsync("actorha member remove witness --force --yes"));
