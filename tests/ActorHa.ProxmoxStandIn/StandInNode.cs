@@ -40,6 +40,9 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     /// <summary>Where QEMU finds a ZFS volume by its name: a folder, or the URL of an NBD server.</summary>
     public string ZfsVolumes { get; init; } = "";
 
+    /// <summary>No new ZFS volume gets more bytes than this. The NBD server must then show it with its whole size.</summary>
+    public long ZfsVolumeLimit { get; init; } = long.MaxValue;
+
     /// <summary>How often the scheduler looks at the replication jobs, ms.</summary>
     public int SchedulerMs { get; init; } = 60_000;
 

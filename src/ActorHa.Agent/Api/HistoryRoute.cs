@@ -52,6 +52,7 @@ internal static class HistoryRoute
         {
             Drill = e.Events.Select(DrillResultOf).FirstOrDefault(result => result is not null),
             Step = JournalEntryStepMapper.Of(e.Events),
+            LossSeconds = e.Events.OfType<VmSourceChanged>().Max(change => change.Loss?.TotalSeconds),
         };
     }
 

@@ -8,6 +8,12 @@ internal interface ITestGuest
     /// <summary>Tells the test guest from a guest that only has its name.</summary>
     const string Uuid = "5e1f7e57-ac70-4a00-8000-000000000001";
 
+    /// <summary>Why the guest could not have its disk on this storage, and fail over; null if nothing is known against it.</summary>
+    string? WhyNotOn(string storage);
+
+    /// <summary>Whether the guest's disk would be replicated at intervals.</summary>
+    bool IsReplicatedOn(string storage);
+
     /// <summary>Creates the guest's disk, and returns its keys for the configuration.</summary>
     string Create(string storage);
 

@@ -1,14 +1,21 @@
+using System.Text.RegularExpressions;
 using ActorHa.Configuration;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Procedures;
 
 /// <summary>The test guest under Proxmox VE. Its storage is one of <c>storage.cfg</c>.</summary>
-internal sealed class ProxmoxTestGuest(MemberSettings settings) : ITestGuest
+/// <param name="settings">This member's.</param>
+/// <param name="hosts">The cluster's hosts.</param>
+internal sealed partial class ProxmoxTestGuest(MemberSettings settings, Func<IEnumerable<MemberName>> hosts) : ITestGuest
 {
     /// <summary>If another guest has this number, <c>qm create</c> refuses, and that guest is left alone.</summary>
     private const string Id = "999999000";
+
+    /// <summary>Proxmox VE's default interval, and the bound that <c>actorha vm add</c> proposes for it.</summary>
+    private const string Schedule = "*/15", MaxDataLoss = "30m";
 
     /// <summary><c>pvesm</c> takes a second to load, and the disk is read several times a second.</summary>
     private (string Volume, string Path)? _disk;
@@ -18,9 +25,22 @@ internal sealed class ProxmoxTestGuest(MemberSettings settings) : ITestGuest
     /// <summary>Whether this host is a node of Proxmox VE.</summary>
     public bool IsAvailable => Directory.Exists(Nodes);
 
+    public string? WhyNotOn(string storage)
+    {
+        var found = Find(storage);
+        if (found is null || found.IsDisabled || !found.IsFor(settings.Name.Value))
+            return $"Proxmox VE has no storage {storage} on this node: see pvesm status";
+        var takesDisks = found.Contents.Count == 0 || found.Contents.Contains("images");
+        if (!takesDisks) return $"{storage} takes no disk images";
+        if (!found.IsShared && found.ZfsPool is null) return $"{storage} is neither shared nor a ZFS pool that could be replicated";
+        return found.AllocatesLocalPaths ? null : $"the test cannot create a file or a block device on {storage}, of type {found.Type}";
+    }
+
+    public bool IsReplicatedOn(string storage) => Find(storage)?.ZfsPool is not null;
+
     public string Create(string storage)
     {
-        if (TypeOf(storage) is null) throw new IOException($"Proxmox VE has no storage {storage}: see pvesm status");
+        if (WhyNotOn(storage) is { } obstacle) throw new IOException(obstacle);
         var image = Path.Combine(settings.StateDir, "selftest.raw");
         File.Delete(image);
         try
@@ -36,7 +56,12 @@ internal sealed class ProxmoxTestGuest(MemberSettings settings) : ITestGuest
             File.Delete(image);
         }
         if (!Path.IsPathRooted(DiskPath(storage))) throw new IOException($"the volumes of {storage} are neither files nor block devices");
-        return $"driver = proxmox, definition = {Id}";
+        var keys = $"driver = proxmox, definition = {Id}";
+        if (!IsReplicatedOn(storage)) return keys;
+
+        foreach (var (number, target) in hosts().Where(host => host != settings.Name).Index())
+            LocalProgramRunner.Text(BesideQm("pvesr"), "create-local-job", $"{Id}-{number}", target.Value, "--schedule", Schedule);
+        return $"{keys}, max-data-loss = {MaxDataLoss}";
     }
 
     public bool Is(VmConfig vm) => vm is { Driver: "proxmox", Definition: Id } && Configuration().Any();
@@ -53,12 +78,13 @@ internal sealed class ProxmoxTestGuest(MemberSettings settings) : ITestGuest
     {
         _disk = null;
         if (ConfigurationOn(Path.Combine(Nodes, settings.Name.Value)).Length > 0)
-            LocalProgramRunner.Text(settings.Proxmox.Qm, "destroy", Id);
+            LocalProgramRunner.Text(settings.Proxmox.Qm, "destroy", Id, "--purge", "1");
+        if (Find(storage)?.ZfsPool is { } pool && !IsIdInUse()) DeleteCopies(pool);
     }
 
     public IEnumerable<string> Describe(string storage) =>
         [$"Proxmox VE {LocalProgramRunner.TryText("pveversion")?.Split('/').ElementAtOrDefault(1)}".Trim(),
-            $"storage of type {TypeOf(storage)}"];
+            $"storage of type {Find(storage)?.Type}"];
 
     /// <summary>Empty unless that node has the test guest.</summary>
     private static string[] ConfigurationOn(string nodeFolder)
@@ -72,8 +98,22 @@ internal sealed class ProxmoxTestGuest(MemberSettings settings) : ITestGuest
 
     private string BesideQm(string program) => Path.Combine(Path.GetDirectoryName(settings.Proxmox.Qm) ?? "", program);
 
-    private string? TypeOf(string storage) => File.ReadLines(Path.Combine(settings.Proxmox.ConfigDir, "storage.cfg"))
-        .Where(line => line.Length > 0 && char.IsAsciiLetter(line[0]))
-        .Select(line => line.Split(':', StringSplitOptions.TrimEntries))
-        .FirstOrDefault(header => header is [_, var id] && id == storage)?[0];
+    private bool IsIdInUse() => Directory.GetDirectories(Nodes)
+        .Any(node => File.Exists(Path.Combine(node, "qemu-server", $"{Id}.conf")) || File.Exists(Path.Combine(node, "lxc", $"{Id}.conf")));
+
+    /// <summary><c>qm destroy</c> leaves the replicas on other nodes, and does not know the kept copies.</summary>
+    private static void DeleteCopies(string pool)
+    {
+        var volumes = LocalProgramRunner.Text("zfs", "list", "-H", "-o", "name", "-t", "volume", "-d", "1", pool).Split('\n');
+        foreach (var volume in volumes.Where(name => CopyName().IsMatch(name))) LocalProgramRunner.Text("zfs", "destroy", "-r", volume);
+    }
+
+    private ProxmoxStorage? Find(string storage)
+    {
+        var file = Path.Combine(settings.Proxmox.ConfigDir, "storage.cfg");
+        return ProxmoxStorage.ByName(File.Exists(file) ? File.ReadAllText(file) : "").GetValueOrDefault(storage);
+    }
+
+    [GeneratedRegex($@"/(actorha-kept-[0-9-]+-)?vm-{Id}-disk-[0-9]+\z")]
+    private static partial Regex CopyName();
 }

@@ -14,6 +14,19 @@ internal sealed class QemuTestGuest(bool usesLibvirt) : ITestGuest
     /// <summary>A witness may name the directory, and must not put a file where the system reads its settings or programs.</summary>
     private static readonly string[] SystemFolders = ["bin", "boot", "dev", "etc", "lib", "proc", "root", "run", "sbin", "sys", "usr"];
 
+    /// <summary>libvirt cannot create volumes in these pools, or they are neither files nor block devices.</summary>
+    private static readonly string[] UnusablePools = ["rbd", "gluster", "sheepdog", "iscsi", "iscsi-direct", "scsi", "mpath"];
+
+    public string? WhyNotOn(string storage)
+    {
+        if (IsSystemFolder(storage)) return NotForDisks(storage);
+        if (IsDirectory(storage)) return LocalProgramRunner.TryText("stat", storage) is null ? $"there is no directory {storage}" : null;
+        if (Pool(storage)?.Attribute("type")?.Value is not { } type) return $"libvirt has no pool {storage}: see virsh pool-list";
+        return UnusablePools.Contains(type) ? $"the test cannot create a file or a block device in a pool of type {type}" : null;
+    }
+
+    public bool IsReplicatedOn(string storage) => false;
+
     public string Create(string storage)
     {
         if (ImagePath(storage) is { } image) CreateImage(image);
@@ -29,7 +42,7 @@ internal sealed class QemuTestGuest(bool usesLibvirt) : ITestGuest
     public string DiskPath(string storage)
     {
         if (!IsDirectory(storage)) return FindVolume(storage) ?? throw new IOException($"the pool {storage} has no volume {Volume}");
-        if (IsSystemFolder(storage)) throw new IOException($"{storage} is not a directory for the disks of guests");
+        if (IsSystemFolder(storage)) throw new IOException(NotForDisks(storage));
         return Path.GetFullPath(Volume, storage);
     }
 
@@ -48,7 +61,7 @@ internal sealed class QemuTestGuest(bool usesLibvirt) : ITestGuest
         if (usesLibvirt) yield return $"libvirt {LocalProgramRunner.TryText("virsh", "--version")}";
         var kind = IsDirectory(storage)
             ? LocalProgramRunner.TryText("findmnt", "--noheadings", "--first-only", "--output=FSTYPE", "--target", storage)
-            : LocalProgramRunner.TryText("virsh", "pool-dumpxml", $"--pool={storage}")?.Split('\'').ElementAtOrDefault(1);
+            : Pool(storage)?.Attribute("type")?.Value;
         yield return $"storage of type {kind ?? "unknown"}";
     }
 
@@ -57,12 +70,16 @@ internal sealed class QemuTestGuest(bool usesLibvirt) : ITestGuest
     private static bool IsSystemFolder(string storage) =>
         IsDirectory(storage) && SystemFolders.Contains(Path.GetFullPath(Volume, storage).Split('/')[1]);
 
+    private static string NotForDisks(string storage) => $"{storage} is not a directory for the disks of guests";
+
+    private static XElement? Pool(string name) =>
+        LocalProgramRunner.TryText("virsh", "pool-dumpxml", $"--pool={name}") is { } definition ? XElement.Parse(definition) : null;
+
     /// <summary>The disk's file in a directory or in a pool of files; null for any other pool.</summary>
     private string? ImagePath(string storage)
     {
         if (IsDirectory(storage)) return DiskPath(storage);
-        if (LocalProgramRunner.TryText("virsh", "pool-dumpxml", $"--pool={storage}") is not { } definition) return null;
-        var pool = XElement.Parse(definition);
+        if (Pool(storage) is not { } pool) return null;
         var holdsFiles = pool.Attribute("type")?.Value is "dir" or "fs" or "netfs";
         return holdsFiles && pool.Element("target")?.Element("path") is { } folder ? Path.Combine(folder.Value, Volume) : null;
     }

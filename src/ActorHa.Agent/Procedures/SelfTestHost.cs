@@ -17,7 +17,7 @@ internal sealed class SelfTestHost(AgentContext agent)
 
     private static readonly VmName Name = new(SelfTestRequest.Guest);
 
-    private readonly ProxmoxTestGuest _proxmox = new(agent.Settings);
+    private readonly ProxmoxTestGuest _proxmox = new(agent.Settings, () => agent.ReadModel.Now?.State.Config.Hosts.Keys ?? []);
     private int _requests;
 
     private ClusterState State => agent.ReadModel.Now?.State ?? ClusterState.Empty;
@@ -54,9 +54,9 @@ internal sealed class SelfTestHost(AgentContext agent)
         switch (request.Action)
         {
             case SelfTestAction.Describe:
-                return new() { Description = [.. DescribeMachine(), .. Guest.Describe(request.Storage)] };
+                return Describe(request.Storage);
             case SelfTestAction.Read when configured is not null:
-                return new() { Records = SelfTestDisk.Read(Guest.DiskPath(request.Storage), request.From) };
+                return new() { Records = SelfTestDisk.Read(DiskPath(request), request.From) };
             case SelfTestAction.Create when configured is null:
                 Create(request);
                 break;
@@ -79,6 +79,20 @@ internal sealed class SelfTestHost(AgentContext agent)
                 throw new BadCommandException($"{Name} is {(configured is null ? "not" : "still")} in the configuration");
         }
         return new();
+    }
+
+    private SelfTestAnswerDto Describe(string storage) => new()
+    {
+        Description = [.. DescribeMachine(), .. Guest.Describe(storage)],
+        Obstacle = Guest.WhyNotOn(storage),
+        IsReplicated = Guest.IsReplicatedOn(storage),
+    };
+
+    private string DiskPath(SelfTestRequest request)
+    {
+        if (request.KeptCopy is not { } name) return Guest.DiskPath(request.Storage);
+        var copy = State.Vm(Name).Replication?.On(agent.Who.Name).Kept.FirstOrDefault(kept => kept.Name == name);
+        return copy?.Volumes.Names is [var volume] ? $"/dev/zvol/{volume}" : throw new BadCommandException("it keeps no such copy");
     }
 
     private void Create(SelfTestRequest request)

@@ -61,7 +61,15 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         await cluster.OrderAsync(ApiContract.Vm, new VmCommand(TestGuest.Name, VmAction.Start, null, cluster.Call.Terminal.Operator));
         _host = await _guest.WaitForWriteAsync(StepTimeout, (_, _) => true);
         await FinishAsync(step, _clock.GetElapsedTime(began));
+        if (!plan.IsReplicated) return;
+
+        step.HasPassed = false;
+        await cluster.WaitAsync(StepTimeout, WhyNoReplica);
+        step.HasPassed = true;
     }
+
+    private static string? WhyNoReplica(StatusDto status) =>
+        Vm(status, TestGuest.Name)?.Replication is { } replication ? replication.Problem : "no host has reported the guest's job";
 
     private async Task MoveAsync(string target)
     {
@@ -89,14 +97,14 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
     /// <summary>Drills one fence level under the guest. The cluster switches the host on again, and ends a drill that fails.</summary>
     private async Task FenceAsync(string target, int level, string levelName)
     {
-        var (step, survivor) = await PrepareCutAsync("fence", target);
+        var (step, survivor, replica) = await PrepareCutAsync("fence", target);
         var index = (await cluster.StatusAsync()).Index;
         var (began, boot) = (_clock.GetTimestamp(), _guest.Last.Boot);
         // The host that takes the guest over gives the order, as in a real failover. With swapped plugs it never answers.
         var order = _guest.DrillAsync(survivor, target, level);
         var drill = FenceDrillCommands.FollowAsync(cluster.Call, target, index, _ => Task.CompletedTask);
         _host = await _guest.WaitForWriteAsync(FailoverTimeout, (host, record) => host != target && record.Boot != boot, _ => Inspect());
-        await FinishAsync(step, _clock.GetElapsedTime(began));
+        await FinishAsync(step, _clock.GetElapsedTime(began), replica);
 
         // The guest also fails over if a watchdog has covered for the device.
         step.HasPassed = false;
@@ -104,8 +112,7 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         _ = await drill ?? throw new ProcedureException($"the drill of {target} has no result: see actorha history");
         Inspect();
         step.Proof = levelName;
-        step.HasPassed = true;
-        await cluster.WaitUntilReadyAsync(BootTimeout);
+        await AwaitReturnAsync(step, target, replica);
 
         void Inspect()
         {
@@ -117,16 +124,16 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
 
     private async Task PullCordAsync(string target)
     {
-        var (step, _) = await PrepareCutAsync("pulled cord of", target);
+        var (step, _, replica) = await PrepareCutAsync("pulled cord of", target);
         var boot = _guest.Last.Boot;
         HashSet<string> advised = [];
         cluster.Print($"Pull all power cords of {target} now, and of no other machine.");
         _host = await _guest.WaitForWriteAsync(PersonTimeout, (host, record) => host != target && record.Boot != boot, Inspect);
         var outage = _guest.SinceWriteOn(target);
         step.Proof = Member(await cluster.StatusAsync(), target).Protection?.ProvenOffBy;
-        await FinishAsync(step, outage);
+        await FinishAsync(step, outage, replica);
         cluster.Print($"Plug {target} in again and switch it on, by its button or with actorha power on {target}.");
-        await cluster.WaitUntilReadyAsync(BootTimeout);
+        await AwaitReturnAsync(step, target, replica);
 
         void Inspect(StatusDto status)
         {
@@ -136,8 +143,17 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         }
     }
 
+    /// <summary>With replication, a cut has passed only when its host has kept the unsent writes, and has a new replica.</summary>
+    private async Task AwaitReturnAsync(SelfTestStep step, string target, SelfTestReplicaCheck? replica)
+    {
+        step.HasPassed = replica is null;
+        await cluster.WaitUntilReadyAsync(BootTimeout);
+        if (replica is not null) await replica.CheckKeptAsync(target);
+        step.HasPassed = true;
+    }
+
     /// <summary>Brings the guest to the target, and returns the step with the host that is to take the guest over.</summary>
-    private async Task<(SelfTestStep Step, string Survivor)> PrepareCutAsync(string name, string target)
+    private async Task<(SelfTestStep Step, string Survivor, SelfTestReplicaCheck? Replica)> PrepareCutAsync(string name, string target)
     {
         if (_host != target) await MoveAsync(target);
         var step = Begin(name, target);
@@ -148,8 +164,9 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         step.ForecastSeconds = outcome.Seconds;
         var site = await cluster.GetAsync<SiteDto>(ApiContract.Site);
         await _guest.CatchUpAsync(target);
-        if (SelfTestGuards.WhyNotCut(await cluster.StatusAsync(), site, target, []) is { } why) throw new ProcedureException(why);
-        return (step, survivor);
+        var status = await cluster.StatusAsync();
+        if (SelfTestGuards.WhyNotCut(status, site, target, []) is { } why) throw new ProcedureException(why);
+        return (step, survivor, plan.IsReplicated ? new(cluster, _guest, status) : null);
     }
 
     private SelfTestStep Begin(string name, string? host)
@@ -159,12 +176,15 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         return results.Steps[^1];
     }
 
-    private async Task FinishAsync(SelfTestStep step, TimeSpan toFirstWrite)
+    private async Task FinishAsync(SelfTestStep step, TimeSpan toFirstWrite, SelfTestReplicaCheck? replica = null)
     {
         step.Seconds = toFirstWrite.TotalSeconds;
-        step.Writes = await _guest.CheckAsync(_host);
-        if (step.Writes is { Doubled: > 0 }) throw new ProcedureException("two processes have written to the guest's disk");
-        if (step.Writes is { Lost: > 0 }) throw new ProcedureException($"writes were lost: is {plan.Storage} really shared?");
+        var writes = await _guest.CheckAsync(_host);
+        step.Writes = writes;
+        if (writes.Doubled > 0) throw new ProcedureException("two processes have written to the guest's disk");
+        if (replica is not null) await replica.CheckLossAsync(step, writes, _host);
+        else if (writes.Lost > 0)
+            throw new ProcedureException(plan.IsReplicated ? "writes were lost" : $"writes were lost: is {plan.Storage} really shared?");
         step.HasPassed = true;
     }
 }

@@ -20,6 +20,8 @@ internal sealed class SelfTestCleanUp(ClusterOperator cluster, SelfTestPlan plan
         status = await cluster.WaitAsync(BootTimeout, WhyHostIsAwayAsync);
         if (Vm(status, TestGuest.Name) is not null) await RemoveGuestAsync(Hosts(status)[0]);
         foreach (var host in Hosts(status)) await _guest.AskAsync(host, SelfTestAction.Delete);
+        // A host deletes its replica only when the guest is gone, which another host may have seen to after it was asked.
+        foreach (var host in Hosts(status).SkipLast(1)) await _guest.AskAsync(host, SelfTestAction.Delete);
         foreach (var target in plan.Targets)
         {
             var away = target.Moves.Where(move => Vm(status, move.Vm)?.Host != target.Host).ToList();
@@ -42,10 +44,24 @@ internal sealed class SelfTestCleanUp(ClusterOperator cluster, SelfTestPlan plan
         return Hosts(status).Find(host => Member(status, host).Off || !answering.Contains(host)) is { } away ? $"{away} is not back" : null;
     }
 
+    /// <summary>The journal remembers unsent writes that are not kept yet, and would apply that to the next test's guest.</summary>
+    private async Task AwaitReplicaAsync()
+    {
+        try
+        {
+            await cluster.WaitAsync(StepTimeout, status => Vm(status, TestGuest.Name)?.Replication?.Problem);
+        }
+        catch (ProcedureException)
+        {
+            // The guest must go, also if its replication does not work.
+        }
+    }
+
     private async Task RemoveGuestAsync(string host)
     {
         // The host refuses this if another guest has the test guest's name.
         await _guest.AskAsync(host, SelfTestAction.Describe);
+        await AwaitReplicaAsync();
         await cluster.OrderAsync(ApiContract.Vm, new VmCommand(TestGuest.Name, VmAction.Stop, null, cluster.Call.Terminal.Operator));
         await cluster.WaitAsync(StepTimeout, status => Vm(status, TestGuest.Name)?.Host is null ? null : "the guest has not stopped");
         await _guest.AskAsync(host, SelfTestAction.Remove);

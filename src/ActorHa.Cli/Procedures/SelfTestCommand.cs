@@ -13,7 +13,7 @@ internal sealed class SelfTestCommand
 
     private readonly Option<string?> _storage = new("--storage")
     {
-        Description = "Shared storage for the test guest: a storage of Proxmox VE, a pool of libvirt, or a directory",
+        Description = "Shared or replicated storage for the test guest: a storage of Proxmox VE, a pool of libvirt, or a directory",
         HelpName = "STORAGE",
     };
 
@@ -47,6 +47,7 @@ internal sealed class SelfTestCommand
 
         var plan = await SelfTestPlan.MakeAsync(cluster, storage, parsed.GetValue(_host), parsed.GetValue(_moves), parsed.GetValue(_cord));
         var inventory = await SelfTestInventory.TakeAsync(cluster, storage);
+        plan = plan.For(inventory.Answers);
         var untested = hosts.Except(plan.Targets.Select(target => target.Host))
             .Select(host => $"{host} is not fenced in this test. For that, run it on another member with --host {host}.").ToList();
         foreach (var line in plan.Describe().Concat(untested)) cluster.Print(line);

@@ -8,6 +8,9 @@ internal sealed partial class SelfTestInventory(List<string> hosts)
 {
     public List<string> Lines { get; } = [];
 
+    /// <summary>What each host has said of the storage.</summary>
+    public Dictionary<string, SelfTestAnswerDto> Answers { get; } = [];
+
     public string Alias(string member) => hosts.Contains(member) ? $"host {hosts.IndexOf(member) + 1}" : "witness";
 
     public static async Task<SelfTestInventory> TakeAsync(ClusterOperator cluster, string storage)
@@ -19,6 +22,7 @@ internal sealed partial class SelfTestInventory(List<string> hosts)
             inventory.Lines.Add($"{inventory.Alias(member.Name)}: ActorHa {member.Version}, etcd {member.Word?.Etcd?.Version}");
             if (!hosts.Contains(member.Name)) continue;
             var own = await new TestGuest(cluster, storage).AskAsync(member.Name, SelfTestAction.Describe);
+            inventory.Answers[member.Name] = own;
             inventory.Lines.AddRange(own.Description.Concat(await DevicesAsync(cluster, member.Name)).Select(line => $"  {line}"));
         }
         return inventory;

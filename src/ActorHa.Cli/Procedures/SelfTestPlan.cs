@@ -19,6 +19,9 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
     /// <summary>The targets whose watchdog does not count yet, and is drilled first.</summary>
     public IReadOnlyList<string> Undrilled { get; init; } = [];
 
+    /// <summary>The storage is local ZFS, so a cut loses the writes since the last run of the guest's job.</summary>
+    public bool IsReplicated { get; init; }
+
     /// <summary>Plans the test without changing anything.</summary>
     /// <exception cref="ProcedureException">The test would be unsafe, or the site is not healthy.</exception>
     public static async Task<SelfTestPlan> MakeAsync(ClusterOperator cluster, string storage, string? only, bool moves, bool pullsCord)
@@ -48,6 +51,19 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
         return new(storage, targets, pullsCord) { Undrilled = undrilled };
     }
 
+    /// <summary>The same plan with what the hosts say of its storage.</summary>
+    /// <exception cref="ProcedureException">The storage cannot be tested.</exception>
+    public SelfTestPlan For(IReadOnlyDictionary<string, SelfTestAnswerDto> answers)
+    {
+        var isReplicated = answers.Values.Any(answer => answer.IsReplicated);
+        foreach (var (host, answer) in answers)
+        {
+            if (answer.Obstacle is { } obstacle) throw new ProcedureException($"{host} cannot test this storage: {obstacle}");
+            if (isReplicated && !answer.IsReplicated) throw new ProcedureException($"{host} cannot test ZFS replication: upgrade it first");
+        }
+        return this with { IsReplicated = isReplicated };
+    }
+
     private static bool IsTooOld(MemberWordDto member) =>
         Version.TryParse(member.Version, out var version) && !Core.Feature.DrillOfOneLevel.IsIn(version);
 
@@ -55,7 +71,8 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
     {
         foreach (var host in Undrilled)
             yield return $"First the watchdog of {host} is drilled: it RESETS that host, while no guest is there.";
-        yield return $"The test creates the guest {TestGuest.Name} on {Storage}, moves it, and kills it. Then:";
+        var job = IsReplicated ? " with a replication job" : "";
+        yield return $"The test creates the guest {TestGuest.Name} on {Storage}{job}, moves it, and kills it. Then:";
         foreach (var target in Targets)
         {
             var (host, _, moves) = target;

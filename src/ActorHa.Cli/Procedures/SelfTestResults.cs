@@ -16,6 +16,9 @@ internal sealed class SelfTestStep
 
     public SelfTestWriteCheck? Writes { get; set; }
 
+    /// <summary>After a failover to a replica: the loss that the history states.</summary>
+    public double? StatedLossSeconds { get; set; }
+
     /// <summary>What has proven the host off.</summary>
     public string? Proof { get; set; }
 
@@ -51,6 +54,13 @@ internal sealed class SelfTestResults
 
     private static string Time(double? seconds) => seconds is null ? "-" : $"{seconds:0.0} s";
 
+    private static string Lost(SelfTestStep step) => (step.Writes, step.StatedLossSeconds) switch
+    {
+        (null, _) => "-",
+        ({ } writes, null) => $"{writes.Lost}",
+        ({ } writes, { } stated) => $"{writes.Lost} ({writes.LostSeconds:0} s; stated: {stated:0} s)",
+    };
+
     private List<string[]> Rows(Func<string, string> nameOf) =>
     [
         ["STEP", "FIRST WRITE", "FORECAST", "LOST", "DOUBLED", "RESULT", "PROOF"],
@@ -59,7 +69,7 @@ internal sealed class SelfTestResults
             step.Host is null ? step.Name : $"{step.Name} {nameOf(step.Host)}",
             Time(step.Seconds),
             Time(step.ForecastSeconds),
-            step.Writes is null ? "-" : $"{step.Writes.Value.Lost}",
+            Lost(step),
             step.Writes is null ? "-" : $"{step.Writes.Value.Doubled}",
             step.HasPassed ? "passed" : Outcome,
             step.Proof ?? "-",

@@ -7,6 +7,12 @@ namespace ActorHa.Cli.Procedures;
 /// <param name="Doubled">Writes of a second process: a number that is repeated, or a boot that writes after its successor.</param>
 internal readonly record struct SelfTestWriteCheck(long Lost, long Doubled)
 {
+    /// <summary>The guest writes at most once in each tick of the PC's timer.</summary>
+    private const double TickSeconds = 65536 / 1193182.0;
+
+    /// <summary>The guest has needed at least this time for the lost writes.</summary>
+    public double LostSeconds => Math.Max(0, Lost - 1) * TickSeconds;
+
     /// <param name="completed">For each boot, the highest number that was seen before the disk was read.</param>
     /// <param name="disk">All records, by rising sector.</param>
     public static SelfTestWriteCheck Of(IReadOnlyDictionary<long, long> completed, IReadOnlyList<TestRecordDto> disk)

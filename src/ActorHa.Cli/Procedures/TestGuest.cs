@@ -1,4 +1,5 @@
 using ActorHa.Ports.Api;
+using static ActorHa.Cli.Procedures.ClusterOperator;
 
 namespace ActorHa.Cli.Procedures;
 
@@ -7,10 +8,10 @@ internal sealed class TestGuest(ClusterOperator cluster, string storage)
 {
     public const string Name = SelfTestRequest.Guest;
 
-    /// <summary>After lost writes, the guest goes on at a sector that was read before.</summary>
+    /// <summary>After a few lost writes, the guest goes on at a sector that was read before.</summary>
     private const int Overlap = 64;
 
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100), ReadTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100), PollTimeout = TimeSpan.FromSeconds(10);
 
     private readonly TimeProvider _clock = cluster.Call.Terminal.Clock;
 
@@ -27,12 +28,11 @@ internal sealed class TestGuest(ClusterOperator cluster, string storage)
     /// </summary>
     public TimeSpan SinceWriteOn(string host) => _clock.GetElapsedTime(_lastSeenAt[host]);
 
-    public Task<SelfTestAnswerDto> AskAsync(string host, SelfTestAction action, int from = 0) =>
-        SendAsync(new(host, action, storage, cluster.Call.Terminal.Operator) { From = from });
+    public Task<SelfTestAnswerDto> AskAsync(string host, SelfTestAction action) => SendAsync(Request(host, action), StepTimeout);
 
     /// <summary>Has a host drill one fence level of another, on which this guest may run.</summary>
     public Task DrillAsync(string host, string target, int level) =>
-        SendAsync(new(host, SelfTestAction.Fence, storage, cluster.Call.Terminal.Operator) { Target = target, Level = level });
+        SendAsync(Request(host, SelfTestAction.Fence) with { Target = target, Level = level }, StepTimeout);
 
     /// <summary>Reads the disk wherever the guest runs, until it has a new record there that fits. Returns that host.</summary>
     /// <param name="timeout">The limit for the whole wait.</param>
@@ -44,19 +44,22 @@ internal sealed class TestGuest(ClusterOperator cluster, string storage)
         Dictionary<string, Task<SelfTestAnswerDto>> reads = [];
         var began = _clock.GetTimestamp();
         var reason = "";
+        var back = Overlap;
         while (_clock.GetElapsedTime(began) < timeout)
         {
             var status = await cluster.StatusAsync();
             inspect?.Invoke(status);
-            var vm = ClusterOperator.Vm(status, Name) ?? throw new ProcedureException($"{Name} was removed from the configuration");
+            var vm = Vm(status, Name) ?? throw new ProcedureException($"{Name} was removed from the configuration");
             reason = vm.Reason.Length > 0 ? vm.Reason : $"it is {vm.StateName} on {vm.Host}";
             if (vm is { State: VmState.Active, Host: { } host } && !reads.ContainsKey(host))
-                reads[host] = AskAsync(host, SelfTestAction.Read, from: Math.Max(1, Last.Sector - Overlap));
+                reads[host] = SendAsync(Request(host, SelfTestAction.Read) with { From = Math.Max(1, Last.Sector - back) }, PollTimeout);
             await Task.Delay(Poll, _clock, cluster.Call.Cancel);
             foreach (var (reader, read) in reads.Where(each => each.Value.IsCompleted).ToList())
             {
                 reads.Remove(reader);
                 if (!read.IsCompletedSuccessfully) reason = read.Exception?.InnerException?.Message ?? reason;
+                // A replica ends before the last record that was seen.
+                else if (read.Result.Records.Count == 0) back = Math.Min(back + SelfTestRequest.MinSectorsPerRead, Last.Sector + Overlap);
                 else if (Note(reader, read.Result.Records) && fits(reader, Last)) return reader;
             }
         }
@@ -72,22 +75,35 @@ internal sealed class TestGuest(ClusterOperator cluster, string storage)
         return check;
     }
 
+    /// <summary>Forgets the writes that the disk on this host lacks. Returns those of the earlier boots as they were seen before.</summary>
+    public async Task<IReadOnlyDictionary<long, long>> AcceptLossAsync(string host)
+    {
+        var before = _completed.Where(boot => boot.Key != Last.Boot).ToDictionary();
+        var disk = await ReadAsync(host, 1);
+        _completed.Clear();
+        Note(host, disk);
+        return before;
+    }
+
+    /// <summary>Compares a kept copy with the writes that were seen before its failover.</summary>
+    public async Task<SelfTestWriteCheck> CheckKeptAsync(KeptCopyDto copy, IReadOnlyDictionary<long, long> completed) =>
+        SelfTestWriteCheck.Of(completed, await ReadAsync(copy.Host, 1, copy.Name));
+
     /// <summary>Reads what was written since the last look, so that a loss of it would be noticed.</summary>
     public async Task CatchUpAsync(string host) => Note(host, await ReadAsync(host, Last.Sector + 1));
 
-    private Task<SelfTestAnswerDto> SendAsync(SelfTestRequest request) =>
-        cluster.Call.Agent.RequestAsync<SelfTestRequest, SelfTestAnswerDto>(
-            ApiContract.SelfTest,
-            request,
-            request.Action == SelfTestAction.Read ? ReadTimeout : ClusterOperator.StepTimeout,
-            cluster.Call.Cancel);
+    private SelfTestRequest Request(string host, SelfTestAction action) => new(host, action, storage, cluster.Call.Terminal.Operator);
 
-    private async Task<List<TestRecordDto>> ReadAsync(string host, int from)
+    private Task<SelfTestAnswerDto> SendAsync(SelfTestRequest request, TimeSpan timeout) =>
+        cluster.Call.Agent.RequestAsync<SelfTestRequest, SelfTestAnswerDto>(ApiContract.SelfTest, request, timeout, cluster.Call.Cancel);
+
+    private async Task<List<TestRecordDto>> ReadAsync(string host, int from, string? keptCopy = null)
     {
         List<TestRecordDto> records = [];
         while (true)
         {
-            var page = (await AskAsync(host, SelfTestAction.Read, from: from)).Records;
+            var request = Request(host, SelfTestAction.Read) with { From = from, KeptCopy = keptCopy };
+            var page = (await SendAsync(request, StepTimeout)).Records;
             records.AddRange(page);
             // The guest goes on writing, so the last page is short and not empty.
             if (page.Count == 0 || page[^1].Sector < from + SelfTestRequest.MinSectorsPerRead) return records;

@@ -36,6 +36,14 @@ public sealed class ProxmoxStorage(ProxmoxSection section)
     /// <summary>Whether its volumes are plain files below <see cref="Root"/>.</summary>
     public bool HasFiles => Type is "dir" or "btrfs" || Mounted.Contains(Type);
 
+    /// <summary>Whether it can allocate a volume that a node sees as a file or a block device. Unknown types are taken to.</summary>
+    public bool AllocatesLocalPaths => Type switch
+    {
+        "rbd" => section.Is("krbd"),
+        "iscsi" or "iscsidirect" or "zfs" or "glusterfs" or "sheepdog" or "pbs" or "esxi" => false,
+        _ => true,
+    };
+
     /// <summary>The path that must be a mount point while it is active; null where there is none.</summary>
     public string? MountPoint
     {

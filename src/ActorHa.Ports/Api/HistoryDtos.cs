@@ -73,6 +73,13 @@ public sealed record HistoryEntryDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HistoryStepDto? Step { get; init; }
 
+    /// <summary>
+    /// If a guest goes on with a replica in this entry: at most the writes of so many seconds are lost. Null if that is not known. Agents
+    /// before 0.7.0 do not send it.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? LossSeconds { get; init; }
+
     /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
     public HistoryEntryDto(
         long Index, DateTimeOffset When, string Who, string Command, string Because, IReadOnlyList<string> Evidence,

@@ -18,6 +18,9 @@ public sealed record SelfTestRequest(string Host, SelfTestAction Action, string 
     /// <summary>For <see cref="SelfTestAction.Read"/>: the first sector.</summary>
     public int From { get; init; }
 
+    /// <summary>For <see cref="SelfTestAction.Read"/>: the kept copy to read; null for the guest's disk.</summary>
+    public string? KeptCopy { get; init; }
+
     /// <summary>For <see cref="SelfTestAction.Fence"/>: the host to power off.</summary>
     public string? Target { get; init; }
 
@@ -29,7 +32,7 @@ public sealed record SelfTestRequest(string Host, SelfTestAction Action, string 
 [JsonConverter(typeof(WordConverter<SelfTestAction>))]
 public enum SelfTestAction
 {
-    /// <summary>Name the host's model, firmware and versions.</summary>
+    /// <summary>Name the host's model, firmware and versions, and judge the storage.</summary>
     [JsonStringEnumMemberName("describe")]
     Describe,
 
@@ -66,6 +69,12 @@ public sealed record SelfTestAnswerDto
 
     /// <summary>Models and versions, without names, addresses or serial numbers.</summary>
     public IReadOnlyList<string> Description { get; init; } = [];
+
+    /// <summary>Why the storage cannot be tested; null if nothing is known against it.</summary>
+    public string? Obstacle { get; init; }
+
+    /// <summary>The storage is local ZFS, so the guest gets replication jobs. Agents before 0.7.0 cannot do that.</summary>
+    public bool IsReplicated { get; init; }
 }
 
 /// <summary>One write of the test guest.</summary>

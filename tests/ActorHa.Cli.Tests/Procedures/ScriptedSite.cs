@@ -29,13 +29,16 @@ internal sealed class ScriptedSite : IAsyncDisposable
         Post<SelfTestRequest>(ApiContract.SelfTest, request =>
         {
             if (request.Action != SelfTestAction.Describe) Did($"{request.Action}");
-            return new SelfTestAnswerDto();
+            return Storage(request.Host);
         });
     }
 
     public Dictionary<string, MemberDto> Members { get; } = Samples.Well.Members.ToDictionary(member => member.Name);
 
     public Dictionary<string, VmDto> Vms { get; } = Samples.Well.Vms.ToDictionary(vm => vm.Name, vm => vm with { Failover = true });
+
+    /// <summary>What a host says of the self-test's storage.</summary>
+    public Func<string, SelfTestAnswerDto> Storage { get; set; } = _ => new();
 
     /// <summary>VMs for which the plan differs from a live move to the other host.</summary>
     public List<PlannedMoveDto> Plans { get; } = [];

@@ -61,7 +61,36 @@ public sealed class SelfTestTests
         var (code, printed, _) = await site.RunAsync($"{Test} --move-guests --pull-cord --yes");
         Assert.Equal(ExitCodes.Refused, code);
         Assert.Matches("watchdog drill of rainbowdash .* FAILED", printed);
-        Assert.Equal(["move blogs applejack", "refuse drill rainbowdash", "Delete", "Delete", "move blogs rainbowdash"], site.Acts);
+        Assert.Equal(
+            ["move blogs applejack", "refuse drill rainbowdash", "Delete", "Delete", "Delete", "move blogs rainbowdash"], site.Acts);
+    }
+
+    [Theory]
+    [InlineData("local is neither shared nor a ZFS pool", false, "rainbowdash cannot test this storage: local is neither")]
+    [InlineData(null, true, "rainbowdash cannot test ZFS replication: upgrade it first")]
+    public async Task Storage_that_cannot_be_tested_is_refused_before_any_drill(string? obstacle, bool isReplicated, string answer)
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        site.Members["rainbowdash"] = site.Members["rainbowdash"] with { Protection = WatchdogAlone("no drill") };
+        site.Storage = host => host == "applejack" ? new() { IsReplicated = isReplicated } : new() { Obstacle = obstacle };
+        var (code, _, error) = await site.RunAsync($"{Test} --move-guests --pull-cord --yes");
+        Assert.Equal(ExitCodes.Refused, code);
+        Assert.Contains(answer, error);
+        Assert.Empty(site.Acts);
+    }
+
+    /// <summary>The guest needs at least 20 s for 366 writes.</summary>
+    [Theory]
+    [InlineData(366, 21.0, 1800, null)]
+    [InlineData(0, 0.0, 1800, null)]
+    [InlineData(366, 19.0, 1800, "at least 20 s, but at most 19 s were stated")]
+    [InlineData(366, 21.0, 10, "more than max-data-loss")]
+    [InlineData(366, null, 1800, "does not state a loss")]
+    public void A_replica_may_lack_only_what_was_stated(int lost, double? stated, double bound, string? why)
+    {
+        var verdict = SelfTestReplicaCheck.WhyWrong(new(lost, Doubled: 0), stated, bound);
+        if (why is null) Assert.Null(verdict);
+        else Assert.Contains(why, verdict);
     }
 
     private static ProtectionDto WatchdogAlone(string? whyNot) =>

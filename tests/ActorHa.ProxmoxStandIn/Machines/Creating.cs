@@ -1,3 +1,5 @@
+using ActorHa.ProxmoxStandIn.Replication;
+
 namespace ActorHa.ProxmoxStandIn.Machines;
 
 /// <summary>
@@ -27,7 +29,7 @@ internal sealed class Creating(StandInNode node, Tasks tasks)
             c.Set("meta", $"creation-qemu=10.0.2,ctime={DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
             c.Set("smbios1", NewUuid());
             foreach (var key in Settings.Where(key => options[$"--{key}"] is not null)) c.Set(key, options[$"--{key}"]);
-            new FolderStorage(node).Import(id, c);
+            Import(id, c);
         });
         StartIfAsked(id, options);
     }
@@ -75,15 +77,29 @@ internal sealed class Creating(StandInNode node, Tasks tasks)
     }
 
     /// <summary><c>qm destroy</c>: a configuration with only a lock keeps the ID until the end.</summary>
-    internal void Destroy(string id)
+    internal void Destroy(string id, Options options)
     {
         using var held = tasks.Lock(id);
         var configuration = Configuration.Read(node, id);
+        var (jobs, pool) = (new Jobs(node), new ZfsPool(node));
+        var isReplicated = jobs.All().Exists(job => job.Vm == id);
+        if (isReplicated && options["--purge"] != "1") throw new PveException($"There is a replication job for guest '{id}'");
         if (new Machine(node, id).Pid is not null) throw new PveException($"VM {id} is running - destroy failed");
         if (configuration["lock"] != "suspended") configuration.MustBeUnlocked();
         if (new FolderStorage(node).ImageOf(configuration) is { } image) File.Delete(image);
+        // A disk that cannot be removed causes only a warning.
+        foreach (var drive in pool.DrivesOf(configuration)) pool.Try("destroy", "-r", pool.DatasetOf(drive.Volume));
+        if (isReplicated) jobs.RemoveAllOf(id);
         Configuration.New(node, id, ["lock: destroyed"]).Write();
         File.Delete(Path.Combine(node.Mount, "nodes", node.Name, "qemu-server", $"{id}.conf"));
+    }
+
+    /// <summary><c>STORAGE:0,import-from=FILE,format=raw</c> allocates a volume, and copies the file into it.</summary>
+    private void Import(string id, Configuration configuration)
+    {
+        if (configuration["virtio0"]?.Split(':', ',', '=') is not [var storage, "0", "import-from", var source, "format", "raw"]) return;
+        var volume = new ZfsPool(node).Import(storage, id, source) ?? new FolderStorage(node).Import(storage, id, source);
+        configuration.Set("virtio0", $"{volume},size={new FileInfo(source).Length >> 20}M");
     }
 
     private static string NewUuid() => $"uuid={Guid.NewGuid()}";

@@ -59,8 +59,8 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
                 options.MustBe(node, command, "--name");
                 return tasks.Run("qmclone", id, rest);
             case "destroy":
-                options.MustBe(node, command);
-                return tasks.Run("qmdestroy", id);
+                options.MustBe(node, command, "--purge");
+                return tasks.Run("qmdestroy", id, rest);
             case "status":
                 options.MustBe(node, command);
                 Configuration.Read(node, id, code: 2);

@@ -84,7 +84,7 @@ internal sealed class Tasks(StandInNode node, string user = "root@pam")
                 new Creating(node, own).Restore(id, words[0], new Options(words[1..]));
                 return;
             case "qmdestroy":
-                new Creating(node, own).Destroy(id);
+                new Creating(node, own).Destroy(id, new Options(words));
                 return;
             case "qmsuspend":
                 new Snapshots(node, id).Hibernate();

@@ -25,6 +25,24 @@ internal sealed class Jobs(StandInNode node)
 
     internal Job Find(string id) => All().Find(job => job.Id == id) ?? throw new PveException($"no such job '{id}'");
 
+    /// <summary><c>pvesr create-local-job</c> (pve-manager, <c>API2::ReplicationConfig</c>).</summary>
+    internal void Create(string id, string target, string schedule)
+    {
+        var vm = id.Split('-')[0];
+        var source = node.Nodes.FirstOrDefault(each => node.VmsOf(each).Contains(vm))
+            ?? throw new PveException($"Guest '{vm}' does not exist.");
+        if (!node.Nodes.Contains(target)) throw new PveException($"Target '{target}' does not exist.");
+        if (target == source) throw new PveException("Source and target must not be identical");
+        Rewrite(jobs =>
+        {
+            if (jobs.Exists(job => job.Id == id)) throw new PveException($"replication job '{id}' already exists");
+            jobs.Add(new(new("local", id, new() { ["target"] = target, ["schedule"] = schedule, ["source"] = source })));
+        });
+    }
+
+    /// <summary><c>remove_vmid_jobs</c>: the replicas stay.</summary>
+    internal void RemoveAllOf(string vm) => Rewrite(jobs => jobs.RemoveAll(job => job.Vm == vm));
+
     internal void SetDisabled(string id, bool isDisabled)
     {
         Find(id);
@@ -46,11 +64,14 @@ internal sealed class Jobs(StandInNode node)
         return Here().FindAll(job => job.Target != node.Name);
     }
 
-    private void Change(Func<Job, bool> which, Action<Dictionary<string, string>> change)
+    private void Change(Func<Job, bool> which, Action<Dictionary<string, string>> change) =>
+        Rewrite(jobs => jobs.Where(which).ToList().ForEach(job => change(job.Section.Settings)));
+
+    private void Rewrite(Action<List<Job>> change)
     {
         using var held = FileLock.Take(Path.Combine(node.Store, "replication.lock"), seconds: 10);
         var jobs = All();
-        foreach (var job in jobs.Where(which)) change(job.Section.Settings);
+        change(jobs);
         try
         {
             var path = Path.Combine(node.Mount, Name);

@@ -14,6 +14,7 @@ internal sealed class Pvesr(StandInNode node)
         {
             case ["run"]: RunDue(); break;
             case ["run", "--id", var id]: RunOne(id); break;
+            case ["create-local-job", var id, var target, "--schedule", var schedule]: _jobs.Create(id, target, schedule); break;
             case ["enable" or "disable", var id]: _jobs.SetDisabled(id, words[0] == "disable"); break;
             case ["status"]: _jobs.Local().ForEach(job => Console.WriteLine($"{job.Id} local/{job.Target}")); break;
             case ["schedule-now", var id]: MakeDue(_jobs.Find(id)); break;

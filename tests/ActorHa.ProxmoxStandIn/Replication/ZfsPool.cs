@@ -24,6 +24,23 @@ internal sealed partial class ZfsPool(StandInNode node)
 
     internal string DatasetOf(string volume) => $"{PoolOf(volume)}/{volume.Split(':')[1]}";
 
+    /// <summary><c>pvesm path</c>; null for a volume of another type of storage.</summary>
+    internal string? PathOf(string volume) => PoolOf(volume) is null ? null : $"/dev/zvol/{DatasetOf(volume)}";
+
+    /// <summary>Allocates a VM's first volume, and copies an image into it. Null for another type of storage.</summary>
+    internal string? Import(string storage, string vm, string image)
+    {
+        if (StorageOf(storage) is not { } section) return null;
+        var name = $"vm-{vm}-disk-0";
+        string[] sparse = section.Settings.GetValueOrDefault("sparse") == "1" ? ["-s"] : [];
+        var bytes = Math.Min(new FileInfo(image).Length, node.ZfsVolumeLimit);
+        Run(["create", .. sparse, "-V", $"{bytes >> 10}k", DatasetOf($"{storage}:{name}")]);
+        string[] convert = ["convert", "-n", "--target-is-zero", "-f", "raw", "-O", "raw", image, $"{node.ZfsVolumes}/{name}"];
+        using var copy = Process.Start("qemu-img", convert);
+        copy.WaitForExit();
+        return copy.ExitCode == 0 ? $"{storage}:{name}" : throw new PveException("copy failed");
+    }
+
     /// <summary>The volumes of a storage that belong to a VM by their names.</summary>
     internal IEnumerable<string> VolumesOf(string storage, string vm) =>
         Rows("list", "-o", "name,volsize,origin,type,refquota", "-t", "volume,filesystem", "-d1", "-Hp", PoolOf(storage)!)
@@ -92,8 +109,9 @@ internal sealed partial class ZfsPool(StandInNode node)
     private IEnumerable<string[]> Rows(params string[] words) =>
         System.Text.Encoding.UTF8.GetString(Run(words)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(row => row.Split('\t'));
 
-    private string? PoolOf(string volume) =>
-        Section.Read(node, "storage.cfg").Find(s => s.Kind == "zfspool" && s.Id == volume.Split(':')[0])?.Settings["pool"];
+    private string? PoolOf(string volume) => StorageOf(volume.Split(':')[0])?.Settings["pool"];
+
+    private Section? StorageOf(string name) => Section.Read(node, "storage.cfg").Find(s => s.Kind == "zfspool" && s.Id == name);
 
     [GeneratedRegex(@"^((?:scsi|virtio|sata)\d+): ([^,]+).*")]
     private static partial Regex DriveLine();
