@@ -102,6 +102,9 @@ public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : RecoveryPro
             }
             await move;
         }
+        // Proxmox VE resumes the guest on its target a moment after the move.
+        await Site.AwaitAsync(
+            "mail to be resumed", async () => (await Site.StatusAsync("pve1"))?.Vms.All(vm => !vm.Paused) == true, Generous);
         await AssertViewsAgreeAsync("pve1", GuestProtection.Protected);
     }
 
