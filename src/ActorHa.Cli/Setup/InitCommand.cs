@@ -26,6 +26,7 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         var settings = machine.Settings();
         var wasRunning = machine.Services.IsActive(MemberServices.Etcd) && machine.Services.IsActive(MemberServices.Agent);
         var hasMasked = settings.Role == MemberRole.Host && RemainingSetupSteps.DisableSleep(call.Terminal, mayAsk: false);
+        if (File.Exists(_files.Founding)) SetUpWatchdog(settings);
         using var etcd = EtcdAdmin.Of(settings);
         var members = await StartEtcdAsync(etcd, MemberAddress.AllOf(settings)[0]);
         machine.Print("Starting the agent.");
@@ -34,12 +35,15 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         await RestoreUsersAsync();
         await machine.EnableHookAsync(settings);
         File.Delete(_files.At(BackupGuestsFile.Name));
+        var nfs = new NfsKeyStep(call.Terminal);
+        var undone = nfs.CatchUp(settings, config, mayLogIn: IsAttended(options), again: "actorha init");
         var missing = MemberAddress.AllOf(settings).Where(m => members.All(voter => voter.IsLearner || voter.Name != m.Name)).ToList();
-        var isChanged = !wasRunning || hasMasked || _hasApplied || missing.Count > 0;
+        var isChanged = !wasRunning || hasMasked || _hasApplied || nfs.HasInstalled || missing.Count > 0;
         var result = new SetupResult(settings.Cluster, settings.Name.Value, isChanged) { DashboardPassword = _dashboardPassword };
         if (missing.Count == 0)
         {
             machine.Print($"All members of {settings.Cluster} have joined: see actorha status.");
+            RemainingSetupSteps.Print(call.Terminal, $"Left to do on {settings.Name}:", undone);
             return result;
         }
 
@@ -48,19 +52,30 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         List<IssuedToken> tokens = [];
         foreach (var member in missing)
             tokens.Add(await machine.IssueTokenAsync(settings, member, config.Witnesses.Contains(new(member.Name))));
-        if (!options.Json) tokens.ForEach(token => machine.Print(token));
+        if (!options.Json) tokens.ForEach(PrintToken);
         call.Terminal.Out.WriteLine();
         machine.Print("Then run actorha doctor. When you are ready, actorha protect ends observe mode and protects the guests.");
-        foreach (var line in InitWatchdogQuestion.NextSteps(config)) machine.Print(line);
+        if (InitWatchdogQuestion.NextStep(config) is { } step) machine.Print(step);
         AdviseOnProxmox(missing.Find(member => config.Witnesses.Contains(new(member.Name))));
-        await machine.PrintRemainingAsync(settings, config, _deviceFaults);
+        await machine.PrintRemainingAsync(settings, config, _deviceFaults, undone);
         return result with { Tokens = tokens };
     }
 
-    /// <summary>etcd joins a cluster of its own version, or of the one before. Debian 12 has 3.4, and Debian 13 has 3.5.</summary>
-    private static string? WitnessAdvice(Version? etcd) => etcd is null
-        ? null
-        : $"The witness needs the package on Debian {(etcd.Minor < 5 ? "12 or 13" : "13")}, or any Linux with Docker or Podman.";
+    private bool IsAttended(InitOptions options) => call.Terminal.InputIsTerminal && !options.Yes;
+
+    private void PrintToken(IssuedToken token)
+    {
+        machine.Print(token);
+        // etcd joins a cluster of its own version, or of the one before. Debian 12 has 3.4, and Debian 13 has 3.5.
+        if (token.IsWitness && machine.EtcdVersion() is { } etcd)
+            machine.Print($"With the package, the witness needs Debian {(etcd.Minor < 5 ? "12 or 13" : "13")}.");
+    }
+
+    /// <summary>Only until the cluster is founded: a later init, for new tokens, must not undo <c>watchdog release</c>.</summary>
+    private void SetUpWatchdog(MemberSettings settings)
+    {
+        if (ClusterConfigReader.Load(_files.Cluster).Config is { } config) WatchdogStep.Run(call.Terminal, config, settings.Name);
+    }
 
     private void Continue()
     {
@@ -80,8 +95,7 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
         var saved = options.Config is { } file ? BackupGuestsFile.Beside(file) : null;
         var users = options.Config is null ? null : BackupFile.Read<DashboardUserCommand>(options.Config, BackupFile.Users);
         foreach (var line in BackupGuestsFile.Describe(saved ?? [])) machine.Print(line);
-        if (WitnessAdvice(machine.EtcdVersion()) is { } advice) machine.Print(advice);
-        var dialog = new InitDialog(call.Terminal, options, new InitAnswers(call.Terminal, call.Terminal.InputIsTerminal && !options.Yes))
+        var dialog = new InitDialog(call.Terminal, options, new InitAnswers(call.Terminal, IsAttended(options)))
         {
             Obstacles = chosen => machine.Obstacles(chosen.Self, chosen.IsWitness, chosen.HasDashboard),
             TryDevices = (config, self, secrets) => FenceDeviceTrial.RunAsync(call.Terminal.Host, config, self, secrets, call.Cancel),
@@ -102,7 +116,7 @@ internal sealed class InitCommand(CommandContext call, SetupMachine machine)
             DisablesSleep = choices.DisablesSleep,
             DashboardPassword = dashboard is null ? null : $"{PasswordHash.Of(dashboard)}",
         };
-        var text = ConfigVersionHeader.Without(plan.Text);
+        var text = ConfigVersionHeader.Without(plan.Text) + new NfsKeyStep(call.Terminal).SettingFor(plan, self);
         SetupFiles.WritePrivate(_files.Cluster, $"{ConfigVersionHeader.For(1, text)}\n{text}");
         if (saved is null) File.Delete(_files.At(BackupGuestsFile.Name));
         else SetupFiles.WritePrivate(_files.At(BackupGuestsFile.Name), BackupFile.Print(saved));

@@ -1,6 +1,5 @@
 using ActorHa.Configuration;
 using ActorHa.Core;
-using ActorHa.Hocon;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
 using ActorHa.Setup.Checks;
@@ -50,7 +49,7 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
             SetupMachine.Refuse(Obstacles(choices));
             choices = choices with { Passwords = passwords, DeviceFaults = await TryPasswordsAsync(choices, passwords) };
             Show(choices);
-            Say("The cluster begins in observe mode: it starts, stops and powers off nothing until you run actorha protect.");
+            Say(InitPlanText.ObserveMode);
             if (options.Yes) return choices;
             if (!answers.Asks) return terminal.Confirm("Set it up in observe mode?") ? choices : null;
             terminal.Out.Write("Set it up in observe mode? [y/N, or c to change something] ");
@@ -81,19 +80,7 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
     private void Show(InitChoices choices)
     {
         var (config, members) = (choices.Plan.Config, choices.Plan.Members);
-        Say($"Cluster {config.Name}: {string.Join(", ", members.Select(m => $"{m.Name} ({m.Address})"))}");
-        if (config.Name == "actorha") Say("Its name appears in alarms, and cannot be changed later. --name gives it another.");
-        Say($"Memory for VMs: {string.Join(", ", config.Hosts.Select(h => $"{h.Key} {Units.PrintMebibytes(h.Value.MemoryMb)}"))}");
-        Say(config.Vms.Count == 0 ? "No VMs yet." : $"VMs: {string.Join(", ", config.Vms.Select(vm => NameOf(vm.Key, vm.Value)))}");
-        if (choices.InstallsHook) Say("The hook is installed when observe mode ends: Proxmox VE then asks before it starts a VM.");
-        if (choices.HasDashboard) Say($"Each member serves a read-only dashboard on port {DashboardSettings.UsualPort}, with a password.");
-        if (choices.DisablesSleep) Say("Sleep is disabled on each host (systemctl mask), because a host that can sleep cannot be fenced.");
-        Say(InitNotifyQuestion.Describe(config));
-        foreach (var note in choices.Plan.Notes) Say($"Note: {note}");
-        foreach (var line in InitWatchdogQuestion.Consequences(config).Concat(OfWitness(choices))) Say(line);
-        var needsWatchdog = config.Hosts.GetValueOrDefault(new(choices.Self.Name))?.Watchdog is not null;
-        if (needsWatchdog && !Path.Exists(terminal.Host.At("/dev/watchdog")))
-            Say("This machine has no /dev/watchdog yet. If actorha watchdog setup finds no driver for it, you need --watchdog no.");
+        foreach (var line in InitPlanText.Lines(terminal.Host, choices)) Say(line);
         var machine = new CheckedMachine(terminal.Host, new(choices.Self.Name), config)
         {
             Address = choices.Self.Address,
@@ -188,24 +175,6 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
         return password.Length < least || password.Any(char.IsControl)
             ? throw new BadRequestException($"the password {name} must be one line of at least {least} characters")
             : password;
-    }
-
-    private static IEnumerable<string> OfWitness(InitChoices choices)
-    {
-        var config = choices.Plan.Config;
-        if (choices.IsWitness)
-            yield return "This witness will have the CA's key. When all have joined, run actorha secrets rotate on a host.";
-        if (config.Witnesses.Count == 0 || config.Devices.Count == 0) yield break;
-        yield return config.Policies.WitnessFences
-            ? "The witness gets the fence passwords, and steps in if a host cannot reach the device. Whoever takes it can switch the "
-                + "hosts, and on most BMCs use their consoles (--witness-fences no)."
-            : "The witness gets no fence passwords. If the surviving host cannot reach the device, the failover waits for you.";
-    }
-
-    private static string NameOf(VmName vm, VmConfig config)
-    {
-        var own = config.Driver == "libvirt" ? LibvirtDomain.Read(config.Definition, out _)?.Name : null;
-        return own is null or "" or "{vm}" || own == vm.Value ? vm.Value : $"{vm} ({own} in libvirt)";
     }
 
     private void Say(string line) => terminal.Out.WriteLine(Terminal.Plain(line));

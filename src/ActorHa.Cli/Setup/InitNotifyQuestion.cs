@@ -34,16 +34,16 @@ internal static partial class InitNotifyQuestion
     }
 
     /// <summary>The plan's sentence about notifications.</summary>
-    public static string Describe(ClusterConfig config)
+    public static string Describe(ClusterConfig config, bool isProxmox)
     {
         if (config.Notify.IsEmpty) return "Nobody is told of alarms and failovers until you set cluster.notify (docs/notifications.md).";
         var targets = config.Notify.Select(channel => channel.Value.By switch
         {
-            NotifyConfig.LocalMail => "root on a host (on Proxmox VE, to its notification targets)",
+            NotifyConfig.LocalMail => isProxmox ? "Proxmox VE's notification targets" : "root on a host",
             "mail" => string.Join(", ", channel.Value.List("to")),
             _ => channel.Key,
         });
-        return $"Notifications go to {string.Join(", ", targets)}. To try that: actorha notify test";
+        return $"Notifications go to {string.Join(", ", targets)}.";
     }
 
     private static bool Is(string text, string word) => text.Equals(word, StringComparison.OrdinalIgnoreCase);

@@ -20,6 +20,9 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
 {
     private const long Mebibyte = 1 << 20, HostReserveMb = 2048;
 
+    /// <summary>The NFS servers that are to get this host's key. Only then does the configuration get its <c>nfs-command</c>.</summary>
+    public IReadOnlyList<string> NfsServers { get; init; } = [];
+
     /// <summary>Finds nodes and VMs, and asks for the rest.</summary>
     /// <exception cref="BadRequestException">A value is missing or wrong.</exception>
     /// <exception cref="HoconException">A file cannot be read, or the result would be refused.</exception>
@@ -33,17 +36,18 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
             new InitMemberQuestions(options, answers, File.Exists(corosync) ? new CorosyncFile(File.ReadAllText(corosync)).Nodes : []);
         var (hosts, witness) = choices.Ask([.. draft.Hosts.Select(node => node.Name)], draft.WitnessName);
         var members = Distinct([.. hosts, .. witness is null ? Array.Empty<MemberAddress>() : [witness]]);
+        var linkLines = LinkLines(choices, hosts, members, answers);
         if (witness is not null && draft.FindHost(witness.Name) is not null) (draft, report) = ReadProxmox(host, witness.Name);
         foreach (var added in hosts.Skip(draft.Hosts.Count)) draft.AddHost(added.Name, new Origin("--host", 1, 1));
         var name = answers.Assume(options.Name, "--name", "Name of the cluster", draft.Name ?? "actorha", InitAnswers.WhyNoName);
         draft.Name = name.ToLowerInvariant();
         var memory = answers.Assume(options.Memory, "--memory", "Memory for VMs on each host", UsualMemory(host), WhyNoSize);
         InitFenceQuestions.Add(draft, options, answers);
+        var self = hosts.Find(each => answers.Network.IsOwn(each.Address));
+        var hasWatchdogs = draft.Hosts.Exists(each => each.Watchdog is not null);
+        var nfsServers = self is not null && hasWatchdogs ? InitNfsQuestion.Ask(host, self.Name, answers) : [];
         if (!isProxmox) FindDomains(host, draft, report);
         if (options.NoVms) draft.Vms.Clear();
-        var links = choices.FurtherLinks(members).ToList();
-        if (links.Count > 0) choices.Notes.Add(CorosyncLinks.Advice);
-        var linkLines = links.Count > 0 ? $"\n# {CorosyncLinks.Comment}\n{string.Join('\n', links)}\n" : "";
         string Print() => new ClusterDraftPrinter("actorha init").PrintNew(draft, witness?.Name, memory) + linkLines;
         foreach (var each in draft.Hosts.Where(each => each.Watchdog is not null))
             each.Watchdog = NewSiteSettings.Fit(Generated(Print()), new(each.Name), each.Watchdog!);
@@ -62,7 +66,20 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         var notes = report.Findings.Where(f => f.Fate is ImportFindingKind.Unsafe or ImportFindingKind.LeftOut)
             .Where(f => !options.NoVms || Path.GetFileName(f.At.File) == ProxmoxShutdownPolicy.FileName)
             .Select(f => f.Text);
-        return new(text, Generated(text), members, [.. choices.Notes, .. notes]);
+        return new(text, Generated(text), members, [.. choices.Notes, .. notes]) { NfsServers = nfsServers };
+    }
+
+    /// <summary>The lines for corosync's further links, or else for a direct cable.</summary>
+    private static string LinkLines(
+        InitMemberQuestions choices, List<MemberAddress> hosts, List<MemberAddress> members, InitAnswers answers)
+    {
+        if (choices.FurtherLinks(members).ToList() is [_, ..] links)
+        {
+            choices.Notes.Add("set policies.guest-link if guests use a further link");
+            return $"\n# {CorosyncLinks.Comment}\n{string.Join('\n', links)}\n";
+        }
+
+        return InitCableQuestion.Ask(hosts, members, answers) is { } cable ? $"\n# {InitCableQuestion.Comment}\n{cable}\n" : "";
     }
 
     /// <summary>The lines for a distant witness.</summary>

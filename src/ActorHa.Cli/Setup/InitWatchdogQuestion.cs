@@ -1,4 +1,6 @@
 using ActorHa.Core;
+using ActorHa.Hooks;
+using ActorHa.Setup.Watchdogs;
 
 namespace ActorHa.Cli.Setup;
 
@@ -19,34 +21,14 @@ internal static class InitWatchdogQuestion
     private const string SmartPlugs =
         "A smart plug for each host would prove it off within seconds, without a watchdog, as long as the plug itself has power.";
 
-    /// <summary>From a pulled cord to the start of the VMs, where systemd keeps the device open.</summary>
-    private static string FailoverTime(Timers timers, WatchdogConfig watchdog) =>
-        Seconds(timers.SuspectAfter - timers.Challenge + WatchdogTiming.Wait(watchdog.FeedTime(timers), watchdog.Timeout, staysOpen: true));
+    /// <summary>From this release on, systemd keeps the device open for the agent, which saves one timeout.</summary>
+    private const int DebianThatKeepsItOpen = 13;
 
-    private static string OnOlderSystems(WatchdogConfig watchdog) => $"({Seconds(watchdog.Timeout)} more before Debian 13)";
-
-    private static string ResetTime(Timers timers, WatchdogConfig watchdog) => Seconds(watchdog.FeedTime(timers) + watchdog.Timeout);
-
-    private static string Price(string resetTime) =>
-        $"The price: a host with VMs resets itself after {resetTime} without a majority, or if its agent stays down.";
-
-    private static string Seconds(TimeSpan time) => $"{Math.Ceiling(time.TotalSeconds):0} s";
-
-    /// <summary>Proposes it beside a BMC. It is never added unasked, because each host must be prepared for it.</summary>
+    /// <summary>Proposes it beside a BMC. It is never added unasked, because it changes how each host boots.</summary>
     /// <exception cref="BadRequestException">The options contradict each other.</exception>
     public static bool IsWanted(string kind, InitOptions options, InitAnswers answers)
     {
         var isBmc = kind is "redfish" or "ipmi";
-        if (isBmc && options.Watchdog is null)
-        {
-            var timers = NewSiteSettings.ApplyTo(ClusterConfig.None).Timers;
-            var oneLink = Usual with { FeedFor = NewSiteSettings.FeedForWithOneLink };
-            var time = $"{FailoverTime(timers, oneLink)}, or {FailoverTime(timers, Usual)} with a second link {OnOlderSystems(Usual)}";
-            answers.Explain("A BMC fences a hung host in seconds, but is silent after a pulled cord.");
-            answers.Explain($"With each host's hardware watchdog as well, its VMs then fail over after {time}.");
-            answers.Explain(Price($"{ResetTime(timers, oneLink)} ({ResetTime(timers, Usual)} with a second link)"));
-        }
-
         var given = options.Watchdog ?? (isBmc ? null : Word(kind == Alone));
         var isWanted = answers.YesOrNo(given, "--watchdog", "Use the watchdogs too", usual: answers.Asks);
         return isWanted || kind != Alone ? isWanted : throw new BadRequestException($"--fence {Alone} cannot be used with --watchdog no");
@@ -55,37 +37,58 @@ internal static class InitWatchdogQuestion
     }
 
     /// <summary>The consequences that a person should know before confirming the plan.</summary>
-    public static IEnumerable<string> Consequences(ClusterConfig config)
+    public static IEnumerable<string> Consequences(LocalMachine machine, ClusterConfig config)
     {
         var hosts = config.Hosts.Values.ToList();
-        foreach (var line in config.Hosts.Keys.SelectMany(host => TimesOf(config, host)).Distinct()) yield return line;
-        if (hosts.Exists(host => host.Watchdog is null && Bmcs.AreAllOf(config, host)))
-            yield return "After a pulled cord a BMC is silent too, so the VMs wait for an operator. --watchdog yes would fail them over.";
-        if (hosts.Exists(host => WatchdogProtection.IsAllOf(host) || Bmcs.AreAllOf(config, host))) yield return SmartPlugs;
+        if (hosts.Exists(host => WatchdogStep.IsFor(host.Watchdog))) yield return Changes(new ProxmoxWatchdog(machine));
+        foreach (var line in config.Hosts.Keys.SelectMany(host => TimesOf(machine, config, host)).Distinct()) yield return line;
+        if (!hosts.Exists(host => host.Watchdog is null && Bmcs.AreAllOf(config, host))) yield break;
+        yield return "After a pulled cord a BMC is silent too, so the VMs wait for an operator. --watchdog yes would fail them over.";
+        yield return SmartPlugs;
     }
 
-    private static IEnumerable<string> TimesOf(ClusterConfig config, MemberName host)
+    /// <summary>The step that is left when observe mode has ended; null without watchdogs.</summary>
+    public static string? NextStep(ClusterConfig config)
+    {
+        if (config.Hosts.Values.All(host => host.Watchdog is null)) return null;
+        var cord = config.Hosts.Values.Any(WatchdogProtection.IsAllOf) ? " --pull-cord" : "";
+        return $"The watchdogs count once this has drilled them: actorha selftest --storage STORAGE --move-guests{cord}";
+    }
+
+    private static string Changes(ProxmoxWatchdog proxmox)
+    {
+        const string changes = "Each host's watchdog driver gets nowayout";
+        if (proxmox.WhyNeeded() is not null) return "Proxmox VE's HA keeps the watchdogs until you run actorha watchdog setup.";
+        return proxmox.IsInstalled
+            ? $"{changes}, its boot files change, and Proxmox VE's HA services are masked."
+            : $"{changes}, and its boot files change.";
+    }
+
+    private static IEnumerable<string> TimesOf(LocalMachine machine, ClusterConfig config, MemberName host)
     {
         if (config.Hosts[host].Watchdog is not { } watchdog) yield break;
         var timers = config.Timers;
-        yield return $"After a drill, a failover by watchdog takes {FailoverTime(timers, watchdog)} {OnOlderSystems(watchdog)}.";
-        yield return Price(ResetTime(timers, watchdog));
+        var staysOpen = DebianRelease(machine) >= DebianThatKeepsItOpen;
+        var reset = Seconds(watchdog.FeedTime(timers) + watchdog.Timeout);
+        yield return $"A failover by watchdog takes {FailoverTime(timers, watchdog, staysOpen)}.";
+        yield return $"The price: a host with VMs resets itself after {reset} without a majority, or if its agent stays down.";
         var shortest = watchdog with { FeedFor = null };
         var hasOneLink = NewSiteSettings.Fit(config, host, shortest).FeedFor is not null;
         if (hasOneLink)
             yield return "With a direct cable between the hosts, no outage of the switch would reset them, "
-                + $"and that failover would take {FailoverTime(timers, shortest)} (docs/network.md).";
+                + $"and that failover would take {FailoverTime(timers, shortest, staysOpen)} (docs/network.md).";
     }
 
-    /// <summary>The steps that are left for each host.</summary>
-    public static IEnumerable<string> NextSteps(ClusterConfig config)
+    /// <summary>From a pulled cord to the start of the VMs.</summary>
+    private static string FailoverTime(Timers timers, WatchdogConfig watchdog, bool staysOpen) =>
+        Seconds(timers.SuspectAfter - timers.Challenge + WatchdogTiming.Wait(watchdog.FeedTime(timers), watchdog.Timeout, staysOpen));
+
+    /// <summary>Null on another system, for which the plan then gives the longer time.</summary>
+    private static int? DebianRelease(LocalMachine machine)
     {
-        var hosts = config.Hosts.Where(host => host.Value.Watchdog is not null).Select(host => host.Key).ToList();
-        if (hosts.Count == 0) yield break;
-        yield return $"Before actorha protect, run actorha watchdog setup on {string.Join(", ", hosts)}.";
-        var cord = config.Hosts.Values.Any(WatchdogProtection.IsAllOf) ? " --pull-cord" : "";
-        yield return "A watchdog counts only after a drill. After actorha protect, this drills those of all other members:";
-        yield return $"  actorha selftest --storage STORAGE --move-guests{cord}";
-        yield return "To drill one empty host instead: actorha fence drill HOST --watchdog";
+        var file = machine.At("/etc/debian_version");
+        return File.Exists(file) && Version.TryParse(File.ReadAllText(file), out var version) ? version.Major : null;
     }
+
+    private static string Seconds(TimeSpan time) => $"{Math.Ceiling(time.TotalSeconds):0} s";
 }

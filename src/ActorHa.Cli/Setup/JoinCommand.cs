@@ -41,7 +41,7 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
         if (!File.Exists(_files.Joining))
         {
             machine.Print($"This machine is already {settings.Name} of {settings.Cluster}.");
-            return new(settings.Cluster, settings.Name.Value, Changed: false);
+            return new(settings.Cluster, settings.Name.Value, Changed: await RetryNfsKeyAsync(settings));
         }
 
         if (settings.Role == MemberRole.Host) RemainingSetupSteps.DisableSleep(call.Terminal, mayAsk: true, DisablesSleep);
@@ -51,7 +51,10 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
         machine.Print("Starting the agent.");
         await machine.StartAgentAsync();
         var status = await machine.RetryAsync("the cluster has no configuration: finish actorha init", ConfiguredStatusAsync);
-        await WaitForReportsAsync(voters);
+        var config = await machine.RetryAsync("the agent does not answer", ConfigAsync);
+        var undone = config is null ? [] : InstallNfsKey(new(call.Terminal), settings, config);
+        var hasNewWatchdog = config is not null && WatchdogStep.Run(call.Terminal, config, settings.Name);
+        await WaitForReportsAsync(voters, hasNewWatchdog ? settings.Name.Value : null);
         await machine.EnableHookAsync(settings);
         File.Delete(_files.Joining);
         machine.Print($"{settings.Name} has joined {settings.Cluster}.");
@@ -63,10 +66,25 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
         else if (status.Observing)
             machine.Print(
                 "All members have joined. The cluster only observes: run actorha doctor, and actorha protect when you are ready.");
-        var current =
-            await machine.RetryAsync("the agent does not answer", () => call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel));
-        if (ClusterConfigReader.Parse(current.Text).Config is { } config) await machine.PrintRemainingAsync(settings, config, null);
+        if (config is not null) await machine.PrintRemainingAsync(settings, config, null, undone);
         return new(settings.Cluster, settings.Name.Value, Changed: true);
+    }
+
+    private async Task<Core.ClusterConfig?> ConfigAsync() =>
+        ClusterConfigReader.Parse((await call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel)).Text).Config;
+
+    private IReadOnlyList<FindingDto> InstallNfsKey(NfsKeyStep step, MemberSettings settings, Core.ClusterConfig config) =>
+        step.CatchUp(settings, config, mayLogIn: call.Terminal.InputIsTerminal, again: "the same actorha join");
+
+    /// <summary>The only step that a finished join may have left for a person at a terminal.</summary>
+    /// <returns>Whether the key was installed.</returns>
+    private async Task<bool> RetryNfsKeyAsync(MemberSettings settings)
+    {
+        if (settings.Role != MemberRole.Host || !call.Terminal.InputIsTerminal) return false;
+        if (await machine.StatusAsync() is not { ConfigNumber: > 0 } || await ConfigAsync() is not { } config) return false;
+        var step = new NfsKeyStep(call.Terminal);
+        RemainingSetupSteps.Print(call.Terminal, $"Left to do on {settings.Name}:", InstallNfsKey(step, settings, config));
+        return step.HasInstalled;
     }
 
     /// <summary>Before etcd starts, which would wait for minutes behind a firewall. The configuration is not known yet.</summary>
@@ -78,12 +96,15 @@ internal sealed class JoinCommand(CommandContext call, SetupMachine machine)
 
     /// <summary>
     /// The agents connect within seconds. Until then <c>actorha doctor</c>, the next command, would say that they have not.
+    /// It would also miss a watchdog that has just been set up, until that host's agent has checked its machine again.
     /// </summary>
-    private async Task WaitForReportsAsync(IReadOnlyList<EtcdMember> voters)
+    private async Task WaitForReportsAsync(IReadOnlyList<EtcdMember> voters, string? withNewWatchdog)
     {
         for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < ReportsWithin; await Task.Delay(500, call.Cancel))
         {
             var reports = (await MemberReportQuery.WithStatusAsync(call)).Site?.Members ?? [];
+            var findings = reports.FirstOrDefault(member => member.Name == withNewWatchdog)?.Word?.Findings ?? [];
+            if (findings.Any(finding => finding.Check == WatchdogChecks.Name)) continue;
             if (voters.All(voter => reports.Any(member => member.Name == voter.Name && member.Word?.Findings is not null))) return;
         }
     }

@@ -21,16 +21,23 @@ internal sealed record LocalNetwork(
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(0.5);
 
+    /// <summary>How the names begin of the bridges that libvirt and container engines make for one machine.</summary>
+    private static readonly string[] PrivateBridges = ["virbr", "docker", "podman", "lxcbr"];
+
     /// <summary>Measures the round trip to an address; null if nothing answers there.</summary>
     public Func<IPAddress, TimeSpan?> RoundTripTo { get; init; } = _ => null;
 
     /// <summary>This machine's addresses on interfaces without a MAC address, such as those of WireGuard and OpenVPN.</summary>
     public IReadOnlyList<IPAddress> InTunnels { get; init; } = [];
 
+    /// <summary>This machine's addresses on bridges that lead only to its own guests or containers.</summary>
+    public IReadOnlyList<IPAddress> OnPrivateBridges { get; init; } = [];
+
     public static LocalNetwork OfThisMachine()
     {
         var cards = NetworkInterface.GetAllNetworkInterfaces();
         var tunnels = cards.Where(card => card.GetPhysicalAddress().GetAddressBytes().Length == 0);
+        var bridges = cards.Where(card => IsPrivateBridge(card.Name));
         var own = cards
             .SelectMany(card => card.GetIPProperties().UnicastAddresses)
             .Where(unicast => !IPAddress.IsLoopback(unicast.Address) && !unicast.Address.IsIPv6LinkLocal);
@@ -42,9 +49,15 @@ internal sealed record LocalNetwork(
             name => known.TryGetValue(name, out var addresses) ? addresses : known[name] = AskResolver(name))
         {
             RoundTripTo = Measure,
-            InTunnels = [.. tunnels.SelectMany(card => card.GetIPProperties().UnicastAddresses).Select(unicast => unicast.Address)],
+            InTunnels = AddressesOn(tunnels),
+            OnPrivateBridges = AddressesOn(bridges),
         };
+
+        static IPAddress[] AddressesOn(IEnumerable<NetworkInterface> some) =>
+            [.. some.SelectMany(card => card.GetIPProperties().UnicastAddresses).Select(unicast => unicast.Address)];
     }
+
+    public static bool IsPrivateBridge(string name) => PrivateBridges.Any(start => name.StartsWith(start, StringComparison.Ordinal));
 
     /// <summary>The address that a text is, or the addresses of the host that it names, IPv4 first.</summary>
     public IReadOnlyList<IPAddress> AddressesOf(string text)
@@ -70,6 +83,21 @@ internal sealed record LocalNetwork(
     /// <summary>Whether an address is in the network through which this machine reaches another one.</summary>
     public bool IsOnTheWayTo(IPAddress other, IPAddress address) =>
         SourceTo(other) is { } source && Own.Any(own => own.Address.Equals(source) && NetworkOf(own).Contains(address));
+
+    /// <summary>The networks besides the main one in which this machine could meet another host, with its address in each.</summary>
+    public IReadOnlyList<(IPAddress Own, IPNetwork Network)> FurtherNetworks(IPAddress main)
+    {
+        var mainNetworks = Own.Where(own => own.Address.Equals(main)).Select(NetworkOf).ToList();
+        var further = Own
+            .Where(own => own.Address.AddressFamily == main.AddressFamily)
+            .Where(own => !mainNetworks.Exists(network => network.Contains(own.Address)))
+            .Where(own => !InTunnels.Contains(own.Address) && !OnPrivateBridges.Contains(own.Address))
+            .Where(HasRoomForAnother);
+        return [.. further.Select(own => (own.Address, NetworkOf(own)))];
+    }
+
+    private static bool HasRoomForAnother((IPAddress Address, int PrefixLength) own) =>
+        own.PrefixLength < own.Address.GetAddressBytes().Length * 8;
 
     private static IPNetwork NetworkOf((IPAddress Address, int PrefixLength) own)
     {

@@ -4,6 +4,7 @@ using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
+using ActorHa.Setup.Nfs;
 using ActorHa.Setup.Services;
 
 namespace ActorHa.Cli.Setup;
@@ -70,11 +71,14 @@ internal sealed class MachineDeparture(CommandContext call, SetupMachine machine
     private int Finish(MemberSettings settings)
     {
         RetireJournal(settings);
+        var nfsServers = new NfsKey(call.Terminal.Host).Delete();
         PutAside(_files.Member);
         foreach (var file in new[] { _files.AuthorityKey, _files.NextSecrets, _files.Founding, _files.Joining, _files.Leaving })
             File.Delete(file);
         File.Delete(_files.Rejoining);
         machine.Print($"{settings.Name} has left {settings.Cluster}. Its own settings are kept in {_files.Member}{_suffix}.");
+        foreach (var server in nfsServers)
+            machine.Print($"Its key for {server} is deleted. Remove the line with host={settings.Name} from root's authorized_keys there.");
         if (settings.Copy is { Enabled: true, PostgreSql: null })
             machine.Print($"Its history stays in {settings.StateDir}/history.db. A new cluster sets that aside as history-DATE.db.");
         machine.Print(

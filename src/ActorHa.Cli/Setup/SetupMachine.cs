@@ -187,11 +187,12 @@ internal sealed class SetupMachine(CommandContext call)
     }
 
     /// <summary>Prints what a person must still do here. It tries the fence devices, unless their faults are known.</summary>
-    public async Task PrintRemainingAsync(MemberSettings settings, Core.ClusterConfig config, IReadOnlyList<FindingDto>? deviceFaults)
+    public async Task PrintRemainingAsync(
+        MemberSettings settings, Core.ClusterConfig config, IReadOnlyList<FindingDto>? deviceFaults, IEnumerable<FindingDto> undone)
     {
         deviceFaults ??= await FenceDeviceTrial.RunAsync(call.Terminal.Host, config, settings.Name, settings.Secrets, call.Cancel);
         var findings = MachineChecks.OfSetup(CheckedMachine.Of(call.Terminal.Host, settings, config));
-        RemainingSetupSteps.Print(call.Terminal, $"Left to do on {settings.Name}:", findings.Concat(deviceFaults));
+        RemainingSetupSteps.Print(call.Terminal, $"Left to do on {settings.Name}:", [.. findings, .. deviceFaults, .. undone]);
     }
 
     /// <summary>Repeats a step until it succeeds.</summary>

@@ -25,10 +25,7 @@ internal sealed class WatchdogCommands(CommandContext call, SetupMachine machine
         PrintPlan([.. steps, .. _setup.Boot.Plan()]);
         if (!yes && !call.Terminal.Confirm("Set the watchdog up?")) return ExitCodes.Bad;
         var device = _setup.Apply(driver);
-        if (_setup.StopsAtReboot && !_setup.Boot.KnowsBootLoader)
-            machine.Print(
-                $"This host's boot loader is not known: add {WatchdogBootFiles.Parameter} to the kernel's command line yourself, "
-                + "or a host that hangs in a reboot is not reset.");
+        if (_setup.BootLoaderAdvice is { } advice) machine.Print(advice);
         if (device is null)
         {
             machine.Print("The watchdog is set up, but not usable yet: its timer or driver cannot be released while this host runs.");
@@ -38,8 +35,7 @@ internal sealed class WatchdogCommands(CommandContext call, SetupMachine machine
         }
 
         machine.Print($"{device.Path} ({device.Identity}) is ready for the agent. actorha watchdog release undoes this.");
-        if (device.Path != KernelWatchdog.First)
-            machine.Print($"That is not the default: set this host's watchdog.device = \"{device.Path}\"");
+        if (device.SettingAdvice is { } setting) machine.Print(setting);
         if (_setup.StopsAtReboot)
             machine.Print("The kernel's command line changes at the next boot. The reset in the watchdog's drill is enough for that.");
         machine.Print("Once it is configured and observe mode has ended, test it: actorha fence drill HOST --watchdog");

@@ -34,6 +34,9 @@ public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout,
     /// <summary>Whether the device can reset a host whose kernel hangs.</summary>
     public bool CanReset => !IsSoftware && !IsAlarmOnly;
 
+    /// <summary>What to configure for this device; null if it is the default.</summary>
+    public string? SettingAdvice => Path == First ? null : $"That is not the default: set this host's watchdog.device = \"{Path}\"";
+
     /// <summary>Lists the devices that use the kernel's watchdog core, which ipmi_watchdog does not.</summary>
     public static IReadOnlyList<KernelWatchdog> All(LocalMachine host)
     {

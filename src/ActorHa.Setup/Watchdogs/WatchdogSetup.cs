@@ -35,6 +35,15 @@ public sealed class WatchdogSetup(LocalMachine host)
     /// <summary>Whether the kernel disables the timer during a reboot. Only its command line can change that.</summary>
     public bool StopsAtReboot => Lines(host.At("/sys/module/watchdog/parameters/stop_on_reboot")) is [not "0", ..];
 
+    /// <summary>Whether <see cref="Apply"/> has been run, and has had its effect.</summary>
+    public bool IsReady => OurDriver is { } driver && !Proxmox.StartsAtBoot && !Proxmox.IsRunning && Ready(driver) is not null;
+
+    /// <summary>What a person must do because the kernel's command line cannot be set; null = nothing.</summary>
+    public string? BootLoaderAdvice => StopsAtReboot && !Boot.KnowsBootLoader
+        ? $"This host's boot loader is not known: add {WatchdogBootFiles.Parameter} to the kernel's command line yourself, "
+            + "or a host that hangs in a reboot is not reset."
+        : null;
+
     private IReadOnlyList<KernelWatchdog> Devices => KernelWatchdog.All(host);
 
     private KernelWatchdog? Hardware => Devices.FirstOrDefault(device => device.CanReset);
