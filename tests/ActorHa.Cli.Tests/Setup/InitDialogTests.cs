@@ -1,3 +1,4 @@
+using System.Net;
 using ActorHa.Cli.Setup;
 using ActorHa.Hooks;
 using ActorHa.Ports.Api;
@@ -15,6 +16,7 @@ public sealed class InitDialogTests : IDisposable
     private readonly TestMachine _machine = new();
     private readonly StringWriter _said = new();
     private readonly List<string> _run = [];
+    private LocalNetwork _network = TestMachine.Network("applejack") with { Own = [(IPAddress.Parse("192.0.2.11"), 24)] };
 
     public void Dispose()
     {
@@ -44,6 +46,31 @@ public sealed class InitDialogTests : IDisposable
         Assert.Equal([TestMachine.Member("applejack", 11), self, TestMachine.Member("pi", 13)], choices.Plan.Members);
         Assert.All(choices.Passwords.Values, password => Assert.Equal(Password, password));
         Assert.True(choices.HasDashboard);
+    }
+
+    [Fact]
+    public async Task The_recommended_site_has_bare_questions_and_a_plan_of_at_most_150_words()
+    {
+        WithRecommendedSite();
+        await RunAsync(new StringReader($"192.0.2.13\n198.51.100.2\nipmi\nfencer\n192.0.2.21 192.0.2.22\n\n\n{Password}\ny\n"), false);
+        var said = _said.ToString();
+        var questions = said[..said.IndexOf("Cluster office", StringComparison.Ordinal)];
+        var plan = said[questions.Length..said.IndexOf("Set it up in observe mode?", StringComparison.Ordinal)];
+
+        Assert.DoesNotContain('\n', questions);
+        Assert.Matches(@"The witness .*on a direct cable.*Fence device.*Use the watchdogs too \[yes\]: Let the hosts drop", questions);
+        Assert.InRange(plan.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Length, 1, 150);
+        string[] caveats = ["Link direct", "Sleep", "Notifications", "masked", "resets itself", "fence passwords", "observe mode"];
+        Assert.All(caveats, caveat => Assert.Equal(2, plan.Split(caveat).Length));
+    }
+
+    [Fact]
+    public async Task The_rules_for_the_firewall_include_the_cable()
+    {
+        _machine.With("/etc/ufw/ufw.conf", "ENABLED=yes\n");
+        _network = TestMachine.Network("applejack");
+        await RunAsync(new StringReader($"{Members}198.51.100.2\nwatchdog\nnone\n\n"), triesDevices: false);
+        Assert.Contains("ufw allow proto udp from 198.51.100.2 to any port 7411", _said.ToString());
     }
 
     [Fact]
@@ -135,6 +162,20 @@ public sealed class InitDialogTests : IDisposable
         Assert.Equal(commands, _run.Count);
     }
 
+    /// <summary>Proxmox VE 9 with an NFS server, and a cable that corosync does not use.</summary>
+    private void WithRecommendedSite()
+    {
+        _network = TestMachine.Network("pve1");
+        string[] programs = ["/usr/bin/ssh", "/usr/bin/ssh-keygen", "/usr/sbin/sendmail", "/usr/sbin/watchdog-mux", "/dev/watchdog"];
+        foreach (var file in programs) _machine.With(file, "");
+        _machine
+            .WithIpmiTool()
+            .With("/etc/debian_version", "13.1\n")
+            .With("/etc/pve/corosync.conf", DoctorTests.TwoNodes)
+            .With("/etc/pve/storage.cfg", "nfs: nas\n\tserver 192.0.2.14\n\texport /vms\n\tcontent images\n")
+            .With("/etc/pve/nodes/pve1/qemu-server/101.conf", "name: mail\nmemory: 64\nscsi0: nas:101/vm-101-disk-0.raw\n");
+    }
+
     private Terminal Terminal(TextReader input) =>
         new() { Out = _said, Error = _said, In = input, InputIsTerminal = true, Host = new LocalMachine(_machine.Host.Root, Record) };
 
@@ -147,7 +188,7 @@ public sealed class InitDialogTests : IDisposable
     private Task<InitChoices?> RunAsync(TextReader input, bool triesDevices = true, InitOptions? options = null)
     {
         var terminal = Terminal(input);
-        var answers = new InitAnswers(terminal, asks: options is null) { Network = TestMachine.Network("applejack") };
+        var answers = new InitAnswers(terminal, asks: options is null) { Network = _network };
         return new InitDialog(terminal, options ?? new(), answers)
         {
             Obstacles = _ => [],

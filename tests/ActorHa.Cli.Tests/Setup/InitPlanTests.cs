@@ -44,7 +44,7 @@ public sealed class InitPlanTests : IDisposable
             .With("/etc/pve/corosync.conf", DoctorTests.TwoNodes)
             .With("/etc/pve/storage.cfg", "nfs: nas\n\tpath /mnt/pve/nas\n\tserver 192.0.2.5\n\texport /vms\n")
             .With("/etc/pve/nodes/pve1/qemu-server/101.conf", "name: mail\nmemory: 2048\nscsi0: nas:101/vm-101-disk-0.raw\n");
-        var plan = Make(new InitOptions(), typed: "192.0.2\n192.0.2.13\nipmi\nfencer\n192.0.2.21\n192.0.2.22\n\n");
+        var plan = Make(new InitOptions(), typed: "192.0.2\n192.0.2.13\n\nipmi\nfencer\n192.0.2.21\n192.0.2.22\n\n");
 
         Assert.Equal("office", plan.Config.Name);
         Assert.True(plan.Config.ObserveFirst);
@@ -57,23 +57,49 @@ public sealed class InitPlanTests : IDisposable
     [Theory]
     [InlineData("", true)]
     [InlineData("no", false)]
-    public void Beside_a_BMC_the_watchdog_is_proposed_with_its_time_and_its_price(string answer, bool isUsed)
+    public void Beside_a_BMC_the_watchdog_is_proposed(string answer, bool isUsed)
     {
-        var plan = Make(Bmcs with { Name = "office", Memory = "8G" }, typed: $"{answer}\n");
+        var plan = Make(Bmcs with { Name = "office", Memory = "8G" }, typed: $"\n{answer}\n");
         Assert.All(plan.Config.Hosts.Values, host => Assert.Equal((1, isUsed), (host.Fencing.Length, host.Watchdog is not null)));
-        Assert.Contains("after 96 s, or 36 s with a second link (10 s more before Debian 13)", _asked.ToString());
-        Assert.Contains("a host with VMs resets itself after 75 s (16 s with a second link)", _asked.ToString());
+        Assert.EndsWith("[none]: Use the watchdogs too [yes]: ", _asked.ToString());
     }
 
     [Fact]
     public void Without_questions_a_BMC_gets_a_watchdog_only_on_request_and_the_consequence_is_said()
     {
-        Assert.Matches("the VMs wait for an operator.*A smart plug", string.Concat(InitWatchdogQuestion.Consequences(Make(Bmcs).Config)));
+        Assert.Matches("the VMs wait for an operator.*A smart plug", Consequences(Make(Bmcs).Config));
         var both = Make(Bmcs with { Watchdog = "yes" }).Config;
-        Assert.Contains("resets itself", string.Concat(InitWatchdogQuestion.Consequences(both)));
-        Assert.Contains("actorha selftest", string.Concat(InitWatchdogQuestion.NextSteps(both)));
-        Assert.Contains("actorha watchdog setup on a, b", InitWatchdogQuestion.NextSteps(both).First());
-        Assert.Empty(InitWatchdogQuestion.Consequences(Make(Chassis).Config));
+        Assert.Matches("nowayout, and its boot files change.*resets itself after 75 s", Consequences(both));
+        Assert.Contains("actorha selftest", InitWatchdogQuestion.NextStep(both));
+        Assert.Empty(Consequences(Make(Chassis).Config));
+        Assert.DoesNotContain("smart plug", Consequences(Make(Chassis with { Fence = "watchdog" }).Config));
+    }
+
+    [Theory]
+    [InlineData("13.1\n", "takes 96 s")]
+    [InlineData("12.11\n", "takes 106 s")]
+    [InlineData("trixie/sid\n", "takes 106 s")]
+    public void The_plan_gives_the_failover_time_of_this_system(string debian, string time)
+    {
+        _machine.With("/etc/debian_version", debian);
+        Assert.Contains(time, Consequences(Make(Bmcs with { Watchdog = "yes" }).Config));
+    }
+
+    [Fact]
+    public void The_plan_promises_no_masks_while_Proxmox_VEs_HA_has_resources()
+    {
+        var config = Make(Bmcs with { Watchdog = "yes" }).Config;
+        _machine.With("/usr/sbin/watchdog-mux", "").With("/etc/pve/nodes/a/config", "").With("/etc/pve/ha/resources.cfg", "vm: 100\n");
+        Assert.StartsWith("Proxmox VE's HA keeps the watchdogs", Consequences(config));
+    }
+
+    [Fact]
+    public void Corosyncs_second_link_saves_the_question_about_a_cable()
+    {
+        WithNodes("ash 192.0.2.11 198.51.100.1", "elm 192.0.2.12 198.51.100.2");
+        var plan = Make(new InitOptions { Witness = "witness=192.0.2.13", Fence = "watchdog" }, typed: "");
+        var lines = InitPlanText.Lines(_machine.Host, new(plan, plan.Members[0], false, false, false));
+        Assert.Contains("Link link1: ash (198.51.100.1), elm (198.51.100.2)", lines);
     }
 
     [Theory]
@@ -81,11 +107,12 @@ public sealed class InitPlanTests : IDisposable
     [InlineData(" 198.51.100.1", " 198.51.100.2", null, "takes 36 s")]
     public void The_times_of_the_watchdogs_fit_the_links(string ofAsh, string ofElm, double? feedFor, string time)
     {
+        _machine.With("/etc/debian_version", "13.1\n");
         WithNodes($"ash 192.0.2.11{ofAsh}", $"elm 192.0.2.12{ofElm}");
         var config = Make(new InitOptions { Witness = "witness=192.0.2.13", Fence = "watchdog" }).Config;
         Assert.All(config.Hosts.Values, host => Assert.Equal(feedFor, host.Watchdog!.FeedFor?.TotalSeconds));
         Assert.Empty(Configuration.NewSiteKeys.MissingIn(config));
-        var said = string.Concat(InitWatchdogQuestion.Consequences(config));
+        var said = Consequences(config);
         Assert.Contains(time, said);
         Assert.Equal(feedFor is not null, said.Contains("With a direct cable", StringComparison.Ordinal));
     }
@@ -247,7 +274,8 @@ public sealed class InitPlanTests : IDisposable
         WithNodes("ash 192.0.2.11", "elm 192.0.2.12");
         _machine.With("/etc/pve/storage.cfg", "lvm: san\n\tvgname vms\n\tshared 1\n");
         _machine.With("/etc/pve/nodes/ash/lxc/110.conf", "hostname: wiki\nrootfs: san:vm-110-disk-0\n");
-        var plan = Make(Bmcs with { Hosts = [], Watchdog = "no", Plugs = ["ash=192.0.2.21", "elm=192.0.2.22"] }, typed);
+        var answers = typed is null ? null : $"none\n{typed}";
+        var plan = Make(Bmcs with { Hosts = [], Watchdog = "no", Plugs = ["ash=192.0.2.21", "elm=192.0.2.22"] }, answers);
         Assert.Equal(isSet, plan.Config.Policies.ClearMmp);
         Assert.Contains("second guard", $"{_asked}{string.Concat(plan.Notes)}");
         Assert.All(plan.Config.Vms.Values, vm => Assert.True(vm.MemoryIsTold));
@@ -261,6 +289,8 @@ public sealed class InitPlanTests : IDisposable
         var (_, text, _) = await bench.Import("proxmox", _machine.Host.At("/etc/pve"));
         Assert.Contains("""links.link1 { ash = "198.51.100.1", elm = "198.51.100.2" }""", text);
     }
+
+    private string Consequences(Core.ClusterConfig config) => string.Concat(InitWatchdogQuestion.Consequences(_machine.Host, config));
 
     private static IEnumerable<string> Members(InitPlan plan) => plan.Members.Select(member => $"{member.Name} {member.Address}");
 

@@ -66,6 +66,8 @@ public sealed class AnsibleTests(ITestOutputHelper output) : TutorialSiteTests(o
             const string Install = "DEBIAN_FRONTEND=noninteractive apt-get install -yqq --no-install-recommends openssh-server python3";
             Assert.Equal(0, (await Console.ExecuteAsync(member, Install)).Code);
             await Console.ShellAsync(member, $"install -D -m 600 {Shared}/key.pub /root/.ssh/authorized_keys; systemctl start ssh");
+            // init and join set the watchdog up, and must not load or unload a driver in the kernel that all members share.
+            await Console.ShellAsync(member, "ln -sf /bin/false /usr/local/sbin/modprobe");
         }));
     }
 }
