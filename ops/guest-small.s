@@ -2,6 +2,7 @@
 #   serial line:  "vm host epoch counter", 18 times a second; with ah.slow a quarter as often
 #   disk:         every other line, in one 512-byte block at (epoch * 4096) modulo the disk's size
 # Names come from the kernel's command line: ah.vm= ah.host= ah.epoch=. The power button ends it, unless acpi=off stands there.
+# With ah.resume its first line has the counter 0, and the next ones count on from the number that it has found in its block.
 #
 # It has the header of a Linux kernel, so that -kernel, -initrd and -append work as for the Linux guest, and it stays in real mode, where
 # the BIOS drives the first hard disk. Between two lines the processor is halted until the BIOS's next timer tick.
@@ -49,7 +50,11 @@ start:  cld
         call parse_number
         call choose_block
 
-        mov bx, offset key_slow
+        mov bx, offset key_resume
+        call find
+        jc 1f
+        call resume
+1:      mov bx, offset key_slow
         call find
         jc 1f
         mov byte ptr [ticks], 4
@@ -61,11 +66,7 @@ start:  cld
         out dx, ax
 
 tick:   call count
-        mov eax, [counter]
-        mov di, [counter_at]
-        call append_number
-        mov byte ptr [di], 10
-        call send_line
+        call send_counter
         test byte ptr [counter], 1
         jz 1f
         cmp dword ptr [areas], 0
@@ -89,6 +90,21 @@ tick:   call count
         out dx, ax
         cli
         hlt
+
+# Sends the line of a boot, and takes the counter from the block. Host and epoch must be the same in each boot.
+resume: call send_counter
+        mov [packet + 6], ds
+        mov word ptr [packet + 4], offset found
+        mov si, offset packet
+        mov ax, 0x4200
+        mov dl, 0x80
+        int 0x13
+        mov word ptr [packet + 4], offset line
+        mov si, [counter_at]
+        add si, found - line
+        call parse_number
+        mov [counter], ebp
+        ret
 
 # Finds the text at bx in the command line. Found: fs:si is behind it and the carry is clear.
 find:   xor cx, cx
@@ -178,7 +194,11 @@ append_number:
         loop 2b
         ret
 
-send_line:
+send_counter:
+        mov eax, [counter]
+        mov di, [counter_at]
+        call append_number
+        mov byte ptr [di], 10
         mov si, offset line
 1:      mov dx, SERIAL + 5
 2:      in al, dx
@@ -195,7 +215,10 @@ key_vm:         .asciz "ah.vm="
 key_host:       .asciz "ah.host="
 key_epoch:      .asciz "ah.epoch="
 key_slow:       .asciz "ah.slow"
+key_resume:     .asciz "ah.resume"
 key_no_acpi:    .asciz "acpi=off"
+
+found:          .skip 512
 
 # What changes is on a page with only one routine, because QEMU checks a page's translated code at each write to that page.
 # Without any code there, QEMU 7.2's emulator can miss the last writes in a live migration. The target would then repeat numbers of its

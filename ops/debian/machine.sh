@@ -37,16 +37,16 @@ debian_root_with_qemu() {
   printf '%s\n' "$root"
 }
 
-# debian_root_for_tutorials: Debian 12 with QEMU. What the tutorials install is downloaded into it, because the lab has no Internet.
+# debian_root_for_tutorials SUITE: the same with what the tutorials install downloaded into it, because the lab has no Internet.
 debian_root_for_tutorials() {
-  local root=$roots/debian-bookworm-tutorials
-  if [ ! -e "$root/.complete" ] || ! compgen -G "$root/var/cache/apt/archives/openssh-server_*" >/dev/null; then
-    copy_root "$(debian_root_with_qemu bookworm)" "$root"
+  local root=$roots/debian-$1-tutorials
+  if [ ! -e "$root/.complete" ] || ! compgen -G "$root/var/cache/apt/archives/busybox-static_*" >/dev/null; then
+    copy_root "$(debian_root_with_qemu "$1")" "$root"
     echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
     chroot "$root" sh -ec '
       apt-get install -y --download-only etcd-server etcd-client ipmitool
       apt-get install -y --download-only --no-install-recommends libvirt-daemon-system qemu-utils virtinst postfix
-      apt-get install -y --download-only --no-install-recommends openssh-server python3' >"$root.log" 2>&1 ||
+      apt-get install -y --download-only --no-install-recommends openssh-server python3 busybox-static' >"$root.log" 2>&1 ||
       fail "the packages could not be downloaded: see $root.log"
     touch "$root/.complete"
   fi

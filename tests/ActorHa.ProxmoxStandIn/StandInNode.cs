@@ -19,6 +19,9 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     /// <summary>The control group below which its containers run.</summary>
     public string ControlGroups { get; init; } = "/sys/fs/cgroup";
 
+    /// <summary>Each node's addresses on corosync's links. They are only written to <c>corosync.conf</c>.</summary>
+    public IReadOnlyDictionary<string, string[]> Links { get; init; } = new Dictionary<string, string[]>();
+
     /// <summary>A QDevice on a third machine has a vote, too.</summary>
     public bool HasWitness { get; init; } = true;
 
@@ -81,6 +84,9 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     /// <summary>The file that says on which node a guest last booted, and the number of that boot.</summary>
     public string LastBootOf(string id) => Path.Combine(Store, $"{id}.boot");
 
+    /// <summary>A file with further arguments of a VM's QEMU, one on each line: its system and its network card.</summary>
+    public string ArgumentsOf(string id) => Path.Combine(Store, $"{id}.arguments");
+
     /// <summary>The archive of a VM's newest backup, for <c>qmrestore</c>.</summary>
     public string BackupOf(string id) => Path.Combine(Store, $"vzdump-qemu-{id}.vma");
 
@@ -131,9 +137,11 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     /// <summary>The parts of <c>corosync.conf</c> that say who has a vote.</summary>
     private string Corosync()
     {
-        var nodes = Nodes.Select((name, i) => $"  node {{\n    name: {name}\n    nodeid: {i + 1}\n    quorum_votes: 1\n  }}\n");
+        var nodes = Nodes.Select((name, i) => $"  node {{\n    name: {name}\n    nodeid: {i + 1}\n    quorum_votes: 1\n{Rings(name)}  }}\n");
         var device = HasWitness ? "  device {\n    model: net\n    votes: 1\n  }\n" : "";
         return $"nodelist {{\n{string.Concat(nodes)}}}\n\nquorum {{\n{device}  provider: corosync_votequorum\n}}\n";
+
+        string Rings(string name) => string.Concat(Links.GetValueOrDefault(name, []).Select((at, i) => $"    ring{i}_addr: {at}\n"));
     }
 
     /// <summary>Notes what the real one is not known to do like that.</summary>

@@ -11,6 +11,7 @@ public sealed class LabCommands(SiteDescription site, IReadOnlyList<LabHost> hos
     public static readonly IReadOnlyList<string> Usage =
     [
         "power HOST on|off|cycle        restore its power, cut it, or both",
+        "cord HOST out|in               while it is out, nothing powers the host on, and its BMC is silent",
         "cut A B [--one-way]            nothing gets through between A and B; one way: B no longer hears A",
         "cut HOST [--all]               from every member; --all: from the chassis as well",
         "deaf HOST                      no heartbeat reaches it; other traffic does",
@@ -41,6 +42,7 @@ public sealed class LabCommands(SiteDescription site, IReadOnlyList<LabHost> hos
             ["power", var h, "on"] => Do(Host(h), x => x.RestorePower(), "has power"),
             ["power", var h, "off"] => Do(Host(h), x => x.CutPower(), "is off, and all its processes have ended"),
             ["power", var h, "cycle"] => Do(Host(h), Cycle, "was off and has power again"),
+            ["cord", var h, ("out" or "in") and var place] => Do(Host(h), x => x.SetSupply(place == "in"), $"has its cord {place}"),
             ["cut", var a, var b, "--one-way"] => CutOneWay(a, b),
             ["cut", var a, "--all"] => CutOff(a, [.. Others(a), site.Chassis.Name]),
             ["cut", var a] => CutOff(a, Others(a)),

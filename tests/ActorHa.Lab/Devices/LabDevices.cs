@@ -11,10 +11,15 @@ public sealed class LabDevices(SiteDescription site, LabPaths paths)
     /// <summary>What <see cref="SiteDescription.Device"/> may be.</summary>
     public static readonly IReadOnlyList<string> Kinds = ["modular-server", "redfish", "shelly", "tasmota", "ipmi", "fence_ipmilan"];
 
-    private const int FirstPort = 8000, IpmiPort = 623;
+    private const int FirstPort = 8000, IpmiPort = 623, HttpPort = 80, HttpsPort = 443;
 
     /// <summary>They count only after a drill.</summary>
     public bool AreSmartPlugs => site.Device is "shelly" or "tasmota";
+
+    /// <summary>The SHA-256 fingerprint of the certificate that all Redfish BMCs have.</summary>
+    public string Fingerprint => Certificate().GetCertHashString(HashAlgorithmName.SHA256);
+
+    private int UsualPort => site.Device switch { "redfish" => HttpsPort, "shelly" or "tasmota" => HttpPort, _ => IpmiPort };
 
     private IEnumerable<MemberDescription> Hosts => site.Device == Kinds[0] ? [] : site.Members.Where(member => member.Slot is not null);
 
@@ -44,7 +49,7 @@ public sealed class LabDevices(SiteDescription site, LabPaths paths)
         if (AreIpmi) return IpmiConf(host);
         var own = AreSmartPlugs
             ? $"mac = \"{PlugSimulator.MacOf(host.Slot!.Value)}\""
-            : $"user = {RedfishSimulator.User}, fingerprint = \"{Certificate().GetCertHashString(HashAlgorithmName.SHA256)}\"";
+            : $"user = {RedfishSimulator.User}, fingerprint = \"{Fingerprint}\"";
         var plug = site.Device switch { "shelly" => "0", "tasmota" => "1", _ => "-" };
         return $$"""
             cluster.devices.of-{{host.Name}} { driver = {{site.Device}}, address = "{{site.Chassis.Address}}" }
@@ -87,7 +92,7 @@ public sealed class LabDevices(SiteDescription site, LabPaths paths)
     }
 
     private IPEndPoint EndPointOf(MemberDescription host) => host.BmcAddress is { } address
-        ? new(IPAddress.Parse(address), IpmiPort)
+        ? new(IPAddress.Parse(address), UsualPort)
         : new(IPAddress.Parse(site.Chassis.Address), FirstPort + host.Slot!.Value);
 
     private X509Certificate2 Certificate() => X509CertificateLoader.LoadPkcs12FromFile(CertificateFile, null);

@@ -18,8 +18,8 @@ public sealed class HostBlade(LabHost host, int slot) : IBlade
     public bool HasPower => host.HasPower;
 
     /// <summary>Everything in it is gone when this returns.</summary>
-    public void CutPower() => host.CutPower();
+    public void CutPower() => host.Switch(isOn: false);
 
     /// <summary>It boots.</summary>
-    public void RestorePower() => host.RestorePower();
+    public void RestorePower() => host.Switch(isOn: true);
 }

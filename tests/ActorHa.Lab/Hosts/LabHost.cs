@@ -20,6 +20,8 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
     private long _bootedAt;
     private volatile bool _power;
     private volatile uint _boots;
+    private bool _hasSupply = true;
+    private bool _isOutletOff;
     private string _bootId = "";
 
     /// <summary>What it is.</summary>
@@ -58,6 +60,8 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
     /// <summary>What runs in it.</summary>
     public IReadOnlyList<HostProcess> Processes => _power ? HostProcesses.Of(group) : [];
 
+    private bool HasSmartPlug => new Devices.LabDevices(site, paths).AreSmartPlugs;
+
     /// <summary>
     /// Cuts the power. When it returns every process is gone, frozen or not, and no packet of theirs left after the
     /// cut: the machine's kernel would else close their connections politely, which a dead host never does.
@@ -77,13 +81,40 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
         }
     }
 
+    /// <summary>Its fence device switches it off or on. A smart plug's outlet stays off, also when the supply returns.</summary>
+    public void Switch(bool isOn)
+    {
+        lock (_gate)
+        {
+            _isOutletOff = !isOn && HasSmartPlug;
+            if (isOn) RestorePower();
+            else CutPower();
+        }
+    }
+
+    /// <summary>
+    /// Pulls its cord, or puts it back. Without it nothing powers the host on, and its BMC is silent; a smart plug still answers. The
+    /// firmware is set to always power on.
+    /// </summary>
+    public void SetSupply(bool hasSupply)
+    {
+        lock (_gate)
+        {
+            if (_hasSupply == hasSupply) return;
+            _hasSupply = hasSupply;
+            if (member.BmcAddress is not null && !HasSmartPlug) network.SetBmc(Name, isReachable: hasSupply);
+            if (!hasSupply) CutPower();
+            else if (!_isOutletOff) RestorePower();
+        }
+    }
+
     /// <summary>Gives it power: it boots. Returns when its first process was started, long before it is ready.</summary>
     /// <exception cref="LabException">It could not be started; it is then without power.</exception>
     public void RestorePower()
     {
         lock (_gate)
         {
-            if (_power) return;
+            if (_power || !_hasSupply) return;
             _bootId = Guid.NewGuid().ToString();
             network.Plug(Name, member.Macs);
             try
@@ -204,11 +235,13 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
         // The shell puts itself into the control group before it becomes anything else: no process is ever outside.
         const string script =
             """
-            echo $$ >"$1" && exec </dev/null >>"$2" 2>&1 && exec nsenter --net="$3" \
+            echo $$ >"$1" && exec </dev/null >>"$2" 2>&1 && sleep "$5" && exec nsenter --net="$3" \
               unshare --pid --fork --kill-child --mount --mount-proc --uts --ipc --cgroup bash "$4"
             """;
-        var start = new ProcessStartInfo("bash",
-            ["-c", script, "boot", group.ProcsFile, Path.Combine(paths.Logs(Name), "console.log"), network.NamespaceFile(Name), paths.Init])
+        var firmware = _boots > 0 && member.Slot is not null ? site.FirmwareSeconds : 0;
+        var log = Path.Combine(paths.Logs(Name), "console.log");
+        var start = new ProcessStartInfo(
+            "bash", ["-c", script, "boot", group.ProcsFile, log, network.NamespaceFile(Name), paths.Init, $"{firmware}"])
         {
             WorkingDirectory = "/",
         };

@@ -90,6 +90,15 @@ public sealed record SiteDescription
     /// <summary>The hosts have a second network between them. It is used once the configuration names it.</summary>
     public bool DirectLink { get; init; }
 
+    /// <summary>
+    /// With <see cref="Root"/>: the bridge that has each host's address and its guests. Beside it is one without a port, to which the
+    /// kernel gives a new MAC address at each boot.
+    /// </summary>
+    public string? Bridge { get; init; }
+
+    /// <summary>How long a host's firmware takes at each boot except the first, in seconds.</summary>
+    public int FirmwareSeconds { get; init; }
+
     /// <summary>The round trip of the witness's <see cref="DistantLine"/>, in ms; 0 = the witness is on the switch.</summary>
     public int WitnessRoundTripMs { get; init; }
 
@@ -195,7 +204,7 @@ public sealed record ChassisDescription
 /// <param name="Slot">The chassis slot of its blade; null for the witness, which is not in the chassis.</param>
 public sealed record MemberDescription(string Name, string Address, int? Slot)
 {
-    /// <summary>With IPMI: the address of its BMC, which then has the usual port. Null = a port at the chassis' address.</summary>
+    /// <summary>The address of its BMC or smart plug, which then has the usual port. Null = a port at the chassis' address.</summary>
     public string? BmcAddress { get; init; }
 
     /// <summary><c>host</c> or <c>witness</c>.</summary>

@@ -71,6 +71,7 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
         File.WriteAllText(Path.Combine(etc, "start-etcd"), $"export GOGC={site.Etcd.Gogc} GOMAXPROCS={site.Etcd.Processors}\nexec {string.Join(" \\\n  ", EtcdCommand(member).Select(Quote))}\n");
         File.WriteAllText(Path.Combine(etc, "start-agent"), $"exec {AgentCommand(member)}\n");
         if (site.Services && member.Slot is not null) File.WriteAllText(Path.Combine(etc, "bridge"), "");
+        if (site.Bridge is { } bridge && member.Slot is not null) File.WriteAllText(Path.Combine(etc, "bridge"), bridge);
         WriteEtcdctl(member, Path.Combine(etc, "etcdctl"));
         if (site.HostsSign) LabCertificates.Install(site.Etcd.Tls!, member, etc);
         else if (Directory.Exists($"{etc}/signing")) Directory.Delete($"{etc}/signing", recursive: true);

@@ -7,7 +7,14 @@ trap 'echo "init: line $LINENO failed"' ERR
 
 lab=$(dirname "$(dirname "$LAB_HOME")")
 ip link set lo up
-ip addr add "$LAB_ADDRESS" dev eth0
+device=eth0
+if [ -e "$LAB_HOME/etc/bridge" ]; then
+  device=$(cat "$LAB_HOME/etc/bridge")
+  ip link add "$device" address "$(ip -brief link show eth0 | awk '{ print $3 }')" up type bridge
+  ip link set eth0 master "$device"
+  ip link add internal up type bridge
+fi
+ip addr add "$LAB_ADDRESS" dev "$device"
 ip link set eth0 up
 hostname "$LAB_HOST"
 
@@ -40,7 +47,8 @@ fi
 mount -t tmpfs -o mode=755 dev dev
 mount --mkdir -t devpts -o newinstance,ptmxmode=666,gid=5 devpts dev/pts
 ln -s pts/ptmx dev/ptmx
-[ ! -e /dev/fuse ] || cp -a /dev/fuse dev
+for device in fuse net/tun; do [ ! -e /dev/$device ] || cp -a --parents /dev/$device .; done
+[ ! -e dev/net/tun ] || chmod 666 dev/net/tun
 for device in null zero full random urandom tty; do cp -a /dev/$device dev; done
 
 pivot_root . old

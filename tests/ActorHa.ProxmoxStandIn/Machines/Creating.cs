@@ -12,7 +12,7 @@ internal sealed class Creating(StandInNode node, Tasks tasks)
 {
     /// <summary>The settings that <c>qm create</c> takes here.</summary>
     private static readonly string[] Settings =
-        ["name", "memory", "args", "onboot", "hookscript", "smbios1", "scsi0", "virtio0", "tags", "boot"];
+        ["name", "memory", "args", "onboot", "hookscript", "smbios1", "scsi0", "virtio0", "tags", "boot", "net0"];
 
     /// <summary><c>qm create</c>: the ID is taken by a configuration that has only a lock, and a task fills that in.</summary>
     internal int BeginCreate(string id, string[] words)

@@ -2,7 +2,7 @@ using ActorHa.ProxmoxStandIn.Replication;
 
 namespace ActorHa.ProxmoxStandIn.Machines;
 
-/// <summary>A VM's <c>virtio0</c> on a storage of type <c>dir</c>, with the names and paths of pve-storage's base plugin.</summary>
+/// <summary>A VM's <c>virtio0</c> on a storage of type <c>dir</c> or <c>nfs</c>, with the names and paths of pve-storage's base plugin.</summary>
 internal sealed class FolderStorage(StandInNode node)
 {
     /// <summary>Allocates a VM's first volume, and copies an image into it.</summary>
@@ -30,7 +30,7 @@ internal sealed class FolderStorage(StandInNode node)
     private string? PathOf(string volume)
     {
         if (volume.Split(':') is not [var storage, var name]) return null;
-        var section = Section.Read(node, "storage.cfg").Find(each => each.Kind == "dir" && each.Id == storage);
+        var section = Section.Read(node, "storage.cfg").Find(each => each.Kind is "dir" or "nfs" && each.Id == storage);
         return section?.Settings.GetValueOrDefault("path") is { } folder ? Path.Combine(folder, "images", name) : null;
     }
 }

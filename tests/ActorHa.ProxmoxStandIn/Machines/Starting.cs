@@ -110,6 +110,7 @@ internal sealed class Starting(StandInNode node, string id)
         .. new ZfsPool(node).DrivesOf(configuration).SelectMany(Arguments),
         .. new FolderStorage(node).ImageOf(configuration) is { } image ? Arguments(image) : [],
         .. Split(configuration["args"] ?? ""),
+        .. File.Exists(node.ArgumentsOf(id)) ? File.ReadAllLines(node.ArgumentsOf(id)) : [],
     ];
 
     private static string[] Arguments(string image) =>

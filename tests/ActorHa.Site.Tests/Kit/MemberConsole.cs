@@ -40,7 +40,7 @@ internal sealed class MemberConsole(LabClient lab, Action<string> say, string pr
 
     private async Task<(int Code, string Text)> FollowAsync(string member, string command, Func<string, Task> onLine)
     {
-        var init = (await lab.StatusAsync())[member].Process("init")!.Pid;
+        if ((await lab.StatusAsync())[member].Process("init")?.Pid is not { } init) return (-1, $"{member} does not run");
         var script = $"echo $$ >/run/console.pid; exec env --default-signal=INT {command} </dev/null 2>&1";
         using var process = Process.Start(new ProcessStartInfo("nsenter", [$"--target={init}", "--all", "sh", "-c", script])
         {

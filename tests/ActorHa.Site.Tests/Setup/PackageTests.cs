@@ -235,6 +235,17 @@ public sealed class PackageFactAttribute : FactAttribute
     public PackageFactAttribute() => Skip = ReleasedVersion.Missing
         ?? (PackageTests.Package is null || PackageTests.Root is null ? "needs a package: run ops/test --long package-12 tutorials" : null);
 
+    /// <summary>Whether it needs the machine of ops/zfs too.</summary>
+    public bool NeedsZfs
+    {
+        get;
+        set
+        {
+            field = value;
+            if (value) Skip ??= ZfsSite.WhyNot;
+        }
+    }
+
     /// <summary>Whether it needs the witness's image too.</summary>
     public bool NeedsImage
     {

@@ -5,13 +5,20 @@ using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
 
-/// <summary>The procedures of docs/outages.md and docs/recover.md, typed as they stand there, on the libvirt tutorial's site.</summary>
+/// <summary>
+/// The procedures of docs/outages.md and docs/recover.md, typed as they stand there. The site is the libvirt tutorial's without the
+/// watchdogs and the direct cable, so that a pulled cord needs a person.
+/// </summary>
 [Trait("Length", "Long")]
-public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure(output, "tutorial-libvirt.md")
+public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure(output, LibvirtServers.Page)
 {
     private const string Installation = "Install the packages";
 
     private string Notified => $"{Shared}/notified";
+
+    private protected override ReferenceSite Reference => new LibvirtServers(Machines);
+
+    protected override bool ComparesOutput => false;
 
     [PackageFact]
     public async Task The_guest_comes_back_after_a_pulled_cord_a_power_failure_the_loss_of_two_members_and_a_rebuild()
@@ -27,6 +34,13 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
         await LeaveForGoodAsync();
         await RebuildAsync();
     }
+
+    protected override string? OtherAnswerTo(string question) => question.Split(' ')[0] switch
+    {
+        "Address" => "none",
+        "Use" => "no",
+        _ => null,
+    };
 
     private Task<string> NotifyIntoFileAsync() => Console.ShellAsync("pve1", $$"""
         touch {{Notified}}
@@ -44,8 +58,7 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
         Assert.Contains(Notices(), notice => $"{notice["body"]}".Contains("actorha fence confirm pve1"));
         await AwaitMailAsync("pve2");
 
-        new LabNetwork(Description).SetBmc("pve1", isReachable: true);
-        await StepAsync("pve2", "actorha power on pve1");
+        await Lab.AskAsync("cord", "pve1", "in");
         await AwaitHealthAsync();
         await StepAsync("pve2", "actorha vm move VM pve1");
         await AwaitMailAsync("pve1");

@@ -1,11 +1,10 @@
-using ActorHa.Lab;
 using ActorHa.Ports.Api;
 using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
 
 /// <summary>"The last host" of docs/recover.md, typed as it stands there on a tutorial's site.</summary>
-public abstract class RecoveryProcedure(ITestOutputHelper output, string pageName) : TutorialSiteTests(output, pageName)
+public abstract class RecoveryProcedure(ITestOutputHelper output, string pageName) : ReferenceSiteTests(output, pageName)
 {
     private static string Manual => File.ReadAllText(PathOf("outages.md")) + File.ReadAllText(PathOf("recover.md"));
 
@@ -30,8 +29,7 @@ public abstract class RecoveryProcedure(ITestOutputHelper output, string pageNam
         await Console.BootedAsync("witness");
         await TypeAsync("witness", "actorha join TOKEN1", _ => null);
 
-        new LabNetwork(Description).SetBmc("pve2", isReachable: true);
-        await Lab.PowerOnAsync("pve2");
+        await Lab.AskAsync("cord", "pve2", "in");
         await Console.BootedAsync("pve2");
         await AssertRefusedAsync(startByHand);
         await AwaitStatusAsync("pve2", "pve2 is no longer a member");
@@ -67,11 +65,7 @@ public abstract class RecoveryProcedure(ITestOutputHelper output, string pageNam
     protected Task<string> StepAsync(string member, string command, string? answer = null) =>
         TypeAsync(member, Documented(command), _ => answer);
 
-    protected async Task PullCordAsync(string host)
-    {
-        new LabNetwork(Description).SetBmc(host, isReachable: false);
-        await Lab.PowerOffAsync(host);
-    }
+    protected Task PullCordAsync(string host) => Lab.AskAsync("cord", host, "out");
 
     protected Task AwaitStatusAsync(string member, string advice) => Site.AwaitAsync($"the advice {advice}", async () =>
         (await Console.TryAsync(member, "status")).Text.ReplaceLineEndings(" ").Contains(advice, StringComparison.Ordinal), Generous);

@@ -7,10 +7,12 @@ namespace ActorHa.Site.Tests;
 /// <summary>A terminal on which root is logged in to a member. Unlike <see cref="MemberConsole"/>, it answers a whole dialog.</summary>
 internal sealed partial class RootTerminal(LabClient lab, Action<string> say)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(25);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(60);
 
     private static readonly string[] Login =
-        ["env", "-i", "-C", "/root", "HOME=/root", "USER=root", "TERM=dumb", "LANG=C.UTF-8", "PATH=/usr/sbin:/usr/bin"];
+    [
+        "env", "-i", "-C", "/root", "HOME=/root", "USER=root", "TERM=dumb", "LANG=C.UTF-8", "PATH=/usr/local/sbin:/usr/sbin:/usr/bin",
+    ];
 
     /// <summary>Types a command, and returns its exit code and what the screen shows.</summary>
     public async Task<(int Code, string Screen)> TypeAsync(string member, string command, Func<string, string>? answer)

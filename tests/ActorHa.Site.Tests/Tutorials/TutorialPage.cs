@@ -11,6 +11,8 @@ internal sealed partial record TutorialStep(string Section, string Member, strin
 {
     private string[] Lines => Output.Value.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
+    public bool IsOfActorHa => Command.StartsWith("actorha ", StringComparison.Ordinal);
+
     /// <summary>What the page shows after a question; null if it does not have that question.</summary>
     public string? AnswerTo(string question) =>
         Lines.FirstOrDefault(line => line.StartsWith(question, StringComparison.Ordinal))?[question.Length..].Trim();
@@ -37,6 +39,9 @@ internal sealed partial class TutorialPage(string text)
         .. Step().Matches(text).Select(step => new TutorialStep(
             LastHeading().Match(text, step.Index).Groups[1].Value, step.Groups[1].Value, step.Groups[2].Value, step.Groups[3])),
     ];
+
+    /// <summary>As <c>wc -w</c> counts them.</summary>
+    public int Words => text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Length;
 
     /// <summary>The page's text, with another output for these steps.</summary>
     public string With(IReadOnlyDictionary<TutorialStep, string> outputs) => outputs

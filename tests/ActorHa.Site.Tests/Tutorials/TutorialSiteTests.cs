@@ -3,14 +3,16 @@ using System.Text.RegularExpressions;
 using ActorHa.Dashboard.Tests;
 using ActorHa.Lab;
 using ActorHa.Lab.Demo;
+using ActorHa.Lab.Devices;
 using Microsoft.Playwright;
 using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
 
 /// <summary>
-/// The base of tests that type a tutorial's commands on three clean Debian systems, with the real package and <c>ipmi_sim</c> as BMCs.
+/// The base of tests that type a tutorial's commands on three clean Debian systems, with the real package.
 /// With <c>ACTORHA_REWRITE=1</c>, an output that differs is written to the page instead of failing the test.
+/// With <c>ACTORHA_KEEP_SITE=1</c>, the site stays up after the test.
 /// </summary>
 public abstract partial class TutorialSiteTests(ITestOutputHelper output, string pageName) : IAsyncLifetime
 {
@@ -23,6 +25,8 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
 
     /// <summary>The tokens that were printed last. A page calls them TOKEN1 and TOKEN2.</summary>
     private string[] _tokens = [];
+
+    private int _answers;
 
     protected LabPaths Paths { get; } = new ShippedSite().Paths;
 
@@ -51,15 +55,22 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
     /// <summary>A folder that all members see, and that is empty when a test begins.</summary>
     protected string Shared => Path.Combine(Paths.Dir, "tutorial");
 
-    /// <summary>Where the hosts have their shared storage.</summary>
-    protected virtual string StorageMount => "/srv/vms";
+    /// <summary>Whether each command must print what the page shows.</summary>
+    protected virtual bool ComparesOutput => true;
+
+    /// <summary>The page's size, with the answers that were given so far.</summary>
+    protected string PageSize =>
+        $"{pageName}: {_page.Steps.Count} commands, of which {_page.Steps.Count(step => step.IsOfActorHa)} are of actorha; "
+        + $"{_answers} answers; {_page.Words} words";
+
+    protected static bool KeepsSite => Environment.GetEnvironmentVariable("ACTORHA_KEEP_SITE") == "1";
 
     /// <summary>The password that <c>actorha init</c> has printed.</summary>
     protected string DashboardPassword { get; private set; } = "";
 
     private static bool Rewrites => Environment.GetEnvironmentVariable("ACTORHA_REWRITE") == "1";
 
-    public async Task InitializeAsync()
+    public virtual async Task InitializeAsync()
     {
         await LabBuilder.DownAsync(Description.Name, _ => { });
         File.Delete($"{Paths.Dir}.console");
@@ -73,30 +84,38 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
     public async Task DisposeAsync()
     {
         if (_newOutputs.Count > 0) await File.WriteAllTextAsync(PathOf(pageName), _page.With(_newOutputs));
-        await LabBuilder.DownAsync(Description.Name, Say);
+        if (!KeepsSite) await LabBuilder.DownAsync(Description.Name, Say);
     }
 
     protected static string PathOf(string page) => Path.Combine(ReleasedVersion.Repository!, "docs", page);
 
-    /// <summary>Provides what a tutorial asks for at its beginning: the package's file on each machine, and the storage.</summary>
-    protected async Task PrepareMachinesAsync()
+    /// <summary>Provides what a page asks for at its beginning.</summary>
+    protected virtual async Task PrepareMachinesAsync()
     {
         foreach (var member in Members)
         {
             await Console.BootedAsync(member);
             await Console.ShellAsync(member, $"cp {Shared}/*.deb /root");
         }
-
-        var mount = $"mkdir -p {StorageMount}; echo {Shared}/storage {StorageMount} none bind >>/etc/fstab; mount -a";
-        foreach (var host in Hosts) await Console.ShellAsync(host, mount);
     }
+
+    /// <summary>Does what a section leaves to the reader before its commands.</summary>
+    protected virtual Task BeforeSectionAsync(string section) => Task.CompletedTask;
+
+    /// <summary>An answer that differs from the page's; null = none.</summary>
+    protected virtual string? OtherAnswerTo(string question) => null;
 
     /// <summary>Types the commands of these sections, or of the whole page.</summary>
     protected async Task FollowAsync(params string[] sections)
     {
         Assert.NotEmpty(_page.Steps);
         Assert.Empty(sections.Except(_page.Steps.Select(step => step.Section)));
-        foreach (var step in _page.Steps.Where(step => sections.Length == 0 || sections.Contains(step.Section))) await FollowAsync(step);
+        var steps = _page.Steps.Where(step => sections.Length == 0 || sections.Contains(step.Section));
+        foreach (var section in steps.GroupBy(step => step.Section))
+        {
+            await BeforeSectionAsync(section.Key);
+            foreach (var step in section) await FollowAsync(step);
+        }
     }
 
     /// <summary>Types a command that must succeed. Passwords and confirmations are answered here.</summary>
@@ -114,13 +133,16 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
         screen = _tokens.Index().Aggregate(screen, (text, token) => text.Replace(token.Item, $"TOKEN{token.Index + 1}"));
         // The terminal itself echoes an answer that arrives before the program has begun to read.
         screen = screen.Replace($" {Description.Chassis.Password}", "").Replace("y\ny\n", "y\n");
-        return PrintedPassword().Replace(PowerPolicyWarning().Replace(screen, ""), "PASSWORD");
+        return PrintedPassword().Replace(Fingerprint().Replace(screen, "FINGERPRINT"), "PASSWORD");
 
         string Answer(string question)
         {
-            if (question.StartsWith("Password", StringComparison.Ordinal)) return Description.Chassis.Password;
+            _answers++;
+            if (PasswordQuestion().IsMatch(question)) return Description.Chassis.Password;
             if (question.Contains("[y/n", StringComparison.OrdinalIgnoreCase)) return "y";
-            return answer(question) ?? throw new InvalidOperationException($"the manual has no answer to: {question}");
+            var text = OtherAnswerTo(question) ?? answer(question);
+            if (text is null) throw new InvalidOperationException($"the manual has no answer to: {question}");
+            return text.Contains("FINGERPRINT") ? text.Replace("FINGERPRINT", new LabDevices(Description, Paths).Fingerprint) : text;
         }
     }
 
@@ -140,6 +162,7 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
     private async Task FollowAsync(TutorialStep step)
     {
         var screen = await TypeAsync(step.Member, step.Command, step.AnswerTo);
+        if (!ComparesOutput) return;
 
         // A person types more slowly than this test, so a command that only reads is repeated until the cluster has caught up.
         var until = _clock.Elapsed + (Rewrites ? TimeSpan.FromSeconds(15) : Generous);
@@ -163,9 +186,11 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
         File.AppendAllText($"{Paths.Dir}.console", line + "\n");
     }
 
-    /// <summary>The tutorials ask for BMCs that are set to "always on". ipmi_sim has no such setting, and doctor warns of that.</summary>
-    [GeneratedRegex(@"warning +\w+: ipmi \S+ its power policy(?s:.*?)fix: .*\n|, fence-device\b|\bfence-device, ")]
-    private static partial Regex PowerPolicyWarning();
+    [GeneratedRegex("^Password|'s password:$")]
+    private static partial Regex PasswordQuestion();
+
+    [GeneratedRegex("(?<=,)[0-9A-F]{64}")]
+    private static partial Regex Fingerprint();
 
     [GeneratedRegex("^actorha (status|doctor|vm list|history|forecast)")]
     private static partial Regex ReadingCommand();
