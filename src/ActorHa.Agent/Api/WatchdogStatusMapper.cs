@@ -18,7 +18,10 @@ public static class WatchdogStatusMapper
             watchdog.Device,
             Math.Round(WatchdogProtection.FailoverTime(s, host).TotalSeconds, 1),
             WatchdogProtection.WhyNot(s, host),
-            s.Host(host).WatchdogDrilled is { } drill ? Say(drill, when(drill.Index)) : null);
+            s.Host(host).WatchdogDrilled is { } drill ? Say(drill, when(drill.Index)) : null)
+        {
+            IsSuspended = s.Host(host).WhyWatchdogIsSuspended is not null && WatchdogProtection.WhyNoProof(s, host) is null,
+        };
     }
 
     /// <summary>The protection of a host that has no fence device. Only the host itself knows that an idle device has failed.</summary>

@@ -48,6 +48,7 @@ public static class ForecastMapper
         });
         return new(forecast.Host.Value, forecast.Obstacle, times.Count > 0 ? Caveat(s, forecast) : null, [.. vms])
         {
+            PulledCordSeconds = times.Count > 0 ? PulledCordSeconds(s, forecast) : null,
             Unprotected = [.. NewGuests.Unprotected(s, forecast.Host).Where(guest => guest.IsRunning).Select(guest => $"{guest}")],
         };
     }
@@ -61,15 +62,22 @@ public static class ForecastMapper
 
     private static string? Caveat(ClusterState s, HostForecast forecast)
     {
-        var (config, h) = (s.Config.Hosts[forecast.Host], s.Host(forecast.Host));
-        if (WatchdogProtection.IsAllOf(config))
+        if (WatchdogProtection.IsAllOf(s.Config.Hosts[forecast.Host]))
             return WatchdogProtection.WhyNot(s, forecast.Host) is { } why ? $"it cannot be fenced reliably: {why}" : null;
-        if (forecast.WatchdogWait is not null || !Bmcs.AreAllOf(s.Config, config)) return null;
-        if (s.Config.Accepts(Bmcs.Risk, forecast.Host.Value)) return null;
-        var isArmed = h.Watchdog is not null || (s.IsObserving && config.Watchdog is not null);
-        var then = isArmed && WatchdogProtection.WhyNoProof(s, forecast.Host) is null
-            ? $"{WatchdogProtection.ExpectedWait(s, forecast.Host).TotalSeconds:0} s for its watchdog"
-            : $"for actorha fence confirm {forecast.Host}";
-        return $"after a pulled cord its BMC is silent too, and its VMs wait {then}";
+        var needsPerson = ReliesOnBmcs(s, forecast) && PulledCordSeconds(s, forecast) is null;
+        return needsPerson && !s.Config.Accepts(Bmcs.Risk, forecast.Host.Value)
+            ? $"after a pulled cord its BMC is silent too, and its VMs wait for actorha fence confirm {forecast.Host}"
+            : null;
+    }
+
+    private static bool ReliesOnBmcs(ClusterState s, HostForecast forecast) =>
+        forecast.WatchdogWait is null && Bmcs.AreAllOf(s.Config, s.Config.Hosts[forecast.Host]);
+
+    private static int? PulledCordSeconds(ClusterState s, HostForecast forecast)
+    {
+        var host = forecast.Host;
+        var isArmed = s.Host(host).Watchdog is not null || (s.IsObserving && s.Config.Hosts[host].Watchdog is not null);
+        var hasProof = isArmed && WatchdogProtection.WhyNoProof(s, host) is null;
+        return hasProof && ReliesOnBmcs(s, forecast) ? (int)Math.Round(WatchdogProtection.FailoverTime(s, host).TotalSeconds) : null;
     }
 }

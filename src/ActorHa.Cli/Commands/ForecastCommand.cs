@@ -46,6 +46,7 @@ internal static class ForecastCommand
             foreach (var (index, vm) in host.Vms.Index())
                 yield return $"  {(vm.Target is null ? "-" : $"{index + 1}."),4} {vm.Vm.PadRight(width)}  {Outcome(vm)}";
             if (host.Caveat is { } caveat) yield return $"  Note: {caveat}.";
+            if (host.PulledCordSeconds is { } cord) yield return $"  Note: after a pulled cord, its VMs wait {cord} s for its watchdog.";
         }
 
         if (forecast.Hosts.Any(host => host.Vms.Any(vm => vm.Target is not null))) yield return forecast.Basis;

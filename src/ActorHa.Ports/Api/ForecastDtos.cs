@@ -25,12 +25,15 @@ public sealed record ForecastDto(bool Observing, int PastFailovers, IReadOnlyLis
 /// <summary>The predicted outcome if one host failed now.</summary>
 /// <param name="Host">The host.</param>
 /// <param name="Obstacle">Why nothing would fail over; null = nothing is in the way.</param>
-/// <param name="Caveat">How the outcome would differ after a pulled power cord, or why the watchdog is unproven; null = no caveat.</param>
+/// <param name="Caveat">That a pulled power cord would need a person, or why the watchdog is unproven; null = no caveat.</param>
 /// <param name="Vms">The VMs that would start, in that order; then those that would not run.</param>
 public sealed record HostForecastDto(string Host, string? Obstacle, string? Caveat, IReadOnlyList<VmForecastDto> Vms)
 {
     /// <summary>How many VMs would stay down although they are meant to come back.</summary>
     public int Stranded => Vms.Count(vm => vm is { Target: null, Intended: false });
+
+    /// <summary>How much later the failover is after a pulled cord, where the watchdog stands in for a silent BMC; null elsewhere.</summary>
+    public int? PulledCordSeconds { get; init; }
 
     /// <summary>The guests that run there and are neither managed nor ignored. They do not count as stranded.</summary>
     public IReadOnlyList<string> Unprotected { get; init; } = [];

@@ -113,6 +113,7 @@ public sealed class StatusHeadline
         // One time would be wrong where the headline tells kinds of failures apart.
         var hasOneTime = forecast.PastFailovers > 0 && forecast.Hosts.All(host => host.Caveat is null);
         var when = hasOneTime ? $" in {seconds:0.0} s" : "";
-        return $"{which} would be back{when}.";
+        var later = forecast.Hosts.Max(host => host.PulledCordSeconds) is { } cord ? $", and {cord} s later after a pulled cord" : "";
+        return $"{which} would be back{when}{later}.";
     }
 }

@@ -144,7 +144,8 @@ public static class ClusterChecks
     private static FindingDto? WatchdogFinding(CheckedCluster c, MemberDto host)
     {
         if (host.Protection?.Watchdog is not { WhyNot: { } why } watchdog) return null;
-        if (c.Status.Observing && !watchdog.IsOnlyFence) return null;
+        // A suspended watchdog needs no drill. If its reason is a fault, that has a finding of its own.
+        if ((c.Status.Observing || watchdog.IsSuspended) && !watchdog.IsOnlyFence) return null;
         var first = c.Status.Observing ? "after actorha protect: " : "";
         return new(
             "watchdog-drill",

@@ -47,6 +47,24 @@ public sealed class WatchdogAloneTests
         Assert.EndsWith("s for the watchdog of a", forecast.Vms[0].Reason);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Beside_a_BMC_a_drilled_watchdog_covers_a_pulled_cord(bool isDrilled)
+    {
+        const string bmc = """
+            cluster.devices.bmc { driver = ipmi, user = fencer }
+            cluster.hosts.a.fencing = [ { device = bmc, plug = "192.0.2.21" } ]
+            """;
+        var timer = new DrilledTimer("/dev/watchdog0", "wdat_wdt", TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(10), []);
+        var s = Observing($"{Config}\n{bmc}")
+            .With(A, h => h with { WatchdogDrilled = isDrilled ? new(timer, TimeSpan.FromSeconds(9.5), 1) : null });
+
+        var forecast = ForecastMapper.Of(s, AtB, new([A, B, new("w")]), new(s.Config, [])).Hosts[0];
+
+        Assert.Equal((isDrilled, isDrilled), (forecast.Caveat is null, forecast.PulledCordSeconds > 0));
+    }
+
     [Fact]
     public void Protect_names_a_host_whose_watchdog_is_not_set_up()
     {
@@ -58,9 +76,9 @@ public sealed class WatchdogAloneTests
         Assert.Contains("a could not arm its watchdog, because there is no /dev/watchdog0: run actorha watchdog setup", missing);
     }
 
-    private static ClusterState Observing() => ClusterState.Empty.Evolve(
+    private static ClusterState Observing(string config = Config) => ClusterState.Empty.Evolve(
     [
-        new ConfigurationApplied(1, "", "", ClusterConfigReader.Parse(Config).Whole(), "test"),
+        new ConfigurationApplied(1, "", "", ClusterConfigReader.Parse(config).Whole(), "test"),
         new HostJoined(A, First, new("a"), [], ""), new HostAdmitted(A, First),
         new HostJoined(B, First, new("b"), [], ""), new HostAdmitted(B, First),
         new ObservationBegan("test"), new VmsObserved(A, 1, [new("mail")], ImmutableSortedDictionary<VmName, bool>.Empty),

@@ -156,6 +156,17 @@ public sealed class DoctorTests : IDisposable
         Assert.Equal(found, Find(Drilled with { Members = [.. members] }, Healthy, config));
     }
 
+    [Theory]
+    [InlineData(false, "watchdog-drill")]
+    [InlineData(true, "")]
+    public void A_watchdog_that_is_suspended_on_purpose_needs_no_drill(bool isSuspended, string found)
+    {
+        var watchdog = new WatchdogDto(false, "/dev/watchdog0", 36, "its watchdog is not armed", null) { IsSuspended = isSuspended };
+        var members = Drilled.Members
+            .Select(m => m.Name == "applejack" ? m with { Protection = m.Protection! with { Watchdog = watchdog } } : m);
+        Assert.Equal(found, Find(Drilled with { Members = [.. members] }, Healthy, Config));
+    }
+
     [Fact]
     public async Task A_running_member_that_answers_late_is_asked_again_and_is_never_serious()
     {

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using ActorHa.Lab;
 using ActorHa.Lab.Guests;
+using ActorHa.Ports.Api;
 using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
@@ -46,12 +47,18 @@ public abstract class LifeTests(ITestOutputHelper output, string pageName) : Ref
         await BuildAsync();
         await Reference.AddCountingGuestsAsync();
         await Reference.CreateGuestAsync("pve1", LifeEvents.Bound, isLocal: true);
+        await Reference.CreateGuestAsync("pve2", LifeEvents.Unmanaged, isLocal: true);
+        // Version 0.6.0 does not wait for a new guest.
+        foreach (var guest in (string[])[LifeEvents.Bound, LifeEvents.Unmanaged])
+            await Site.AwaitAsync($"{guest} to be listed", () => IsListedAsync(guest), Generous);
         await Console.RunAsync("pve1", $"vm add {LifeEvents.Bound} --yes");
         await Console.RunAsync("pve1", $"vm set {LifeEvents.Bound} failover=no hosts=pve1");
-        await Reference.CreateGuestAsync("pve2", LifeEvents.Unmanaged, isLocal: true);
         await Console.RunAsync("pve2", $"vm ignore {LifeEvents.Unmanaged}");
         await File.WriteAllTextAsync(BuiltFile, "");
     }
+
+    private async Task<bool> IsListedAsync(string name) =>
+        (await Site.GetAsync<GuestListDto>("pve1", ApiContract.Guests))?.Guests.Any(guest => guest.Name == name) == true;
 
     private async Task PlayAsync(string name, Func<Task<EventPrice>> play)
     {

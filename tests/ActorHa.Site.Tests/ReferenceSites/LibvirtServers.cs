@@ -34,13 +34,13 @@ internal sealed class LibvirtServers(SiteMachines machines) : ReferenceSite(mach
         }
     }
 
-    public override Task CreateGuestAsync(string host, string name, bool isLocal)
+    public override async Task CreateGuestAsync(string host, string name, bool isLocal)
     {
         var disk = $"{(isLocal ? "/var/lib/libvirt/images" : "/srv/vms")}/{name}.raw";
         var serial = SiteFiles.Vms.Contains(name) ? $"unix,path={SerialRecorder.SocketOf(Machines.Paths.Dir, name)},mode=connect" : "null";
-        return Machines.Console.ShellAsync(host, $"""
-            install -o libvirt-qemu /dev/null {disk}
-            truncate --size 1M {disk}
+        // The referee would take a shell whose script names both QEMU and the kernel's arguments for the guest.
+        await Machines.Console.ShellAsync(host, $"install -o libvirt-qemu /dev/null {disk}; truncate --size 1M {disk}");
+        await Machines.Console.ShellAsync(host, $"""
             virt-install --quiet --name {name} --memory 64 --disk {disk},format=raw,cache=none,bus=virtio --import --osinfo generic \
               --boot 'kernel={Machines.Paths.Shared}/kernel,kernel_args={KernelArguments(name)}' --serial {serial} \
               --network bridge=br0,model=virtio --graphics none --noautoconsole --autostart

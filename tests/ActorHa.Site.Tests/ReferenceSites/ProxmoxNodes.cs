@@ -16,6 +16,9 @@ internal abstract class ProxmoxNodes(SiteMachines machines) : ReferenceSite(mach
     /// <summary>Its section of <c>storage.cfg</c>.</summary>
     protected abstract string StorageSection { get; }
 
+    /// <summary>What the storage <c>local</c> allows.</summary>
+    protected virtual string LocalContent => "iso,images";
+
     private static string DotNet => Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
 
     private static string StandIn => typeof(StandInNode).Assembly.Location;
@@ -64,7 +67,7 @@ internal abstract class ProxmoxNodes(SiteMachines machines) : ReferenceSite(mach
         const string copy = """mkdir "$1"; cp -a "$2/dotnet" "$2/host" "$2/shared" "${3%.dll}".* "$1" """;
         await SiteMachines.RunAsync(copy, $"{Machines.Shared}/programs", DotNet, StandIn);
         foreach (var host in SiteMachines.Hosts) Node(host).Install($"{Machines.Shared}/{host}");
-        const string local = "dir: local\n\tpath /var/lib/vz\n\tcontent iso,images\n";
+        var local = $"dir: local\n\tpath /var/lib/vz\n\tcontent {LocalContent}\n";
         await File.WriteAllTextAsync($"{Machines.Shared}/store/tree/storage.cfg", $"{local}\n{StorageSection}");
         await Machines.InstallOnHostsAsync($"openssh-client qemu-utils {morePackages}");
         await Machines.OnHostsAsync($"""

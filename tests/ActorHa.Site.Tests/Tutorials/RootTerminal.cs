@@ -32,11 +32,12 @@ internal sealed partial class RootTerminal(LabClient lab, Action<string> say)
             var parts = ProgressLines().Replace(unfinished + new string(buffer, 0, count), "").Split('\n');
             foreach (var line in parts[..^1])
             {
-                lines.Add(line.TrimEnd());
+                lines.Add(line.TrimEnd().TrimStart('\r'));
                 say($"    {lines[^1]}");
             }
 
-            unfinished = parts[^1];
+            // ssh begins its question with a carriage return.
+            unfinished = parts[^1].TrimStart('\r');
             if (answer is null || !IsQuestion(unfinished)) continue;
             await process.StandardInput.WriteLineAsync(answer(unfinished.TrimEnd()));
         }
