@@ -20,7 +20,7 @@ public static class WatchdogStatusMapper
             WatchdogProtection.WhyNot(s, host),
             s.Host(host).WatchdogDrilled is { } drill ? Say(drill, when(drill.Index)) : null)
         {
-            IsSuspended = s.Host(host).WhyWatchdogIsSuspended is not null && WatchdogProtection.WhyNoProof(s, host) is null,
+            IsSuspended = WatchdogProtection.IsSuspended(s, host),
         };
     }
 

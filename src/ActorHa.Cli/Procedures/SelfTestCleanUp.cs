@@ -9,6 +9,8 @@ internal sealed class SelfTestCleanUp(ClusterOperator cluster, SelfTestPlan plan
     /// <summary>A failed drill ends within minutes, and its host withdraws the request when no command can take effect any more.</summary>
     private static readonly TimeSpan FenceTimeout = TimeSpan.FromMinutes(10);
 
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(30);
+
     private readonly TestGuest _guest = new(cluster, plan.Storage);
 
     public async Task RunAsync()
@@ -28,6 +30,12 @@ internal sealed class SelfTestCleanUp(ClusterOperator cluster, SelfTestPlan plan
             if (away.Count > 0) await cluster.WaitUntilReadyAsync(BootTimeout, plan.Undrilled);
             foreach (var move in away) await cluster.MoveAsync(move.Vm, target.Host, mayRestart: false);
         }
+
+        // The hosts list their guests every few seconds. Until then doctor, the next command, would call the deleted one unmanaged.
+        await TryWaitAsync(ListTimeout, async _ =>
+            (await cluster.GetAsync<GuestListDto>(ApiContract.Guests)).Guests.Any(guest => guest.Name == TestGuest.Name)
+                ? "the guest is still listed"
+                : null);
     }
 
     /// <summary>The alarm says how long that will last.</summary>
@@ -44,16 +52,15 @@ internal sealed class SelfTestCleanUp(ClusterOperator cluster, SelfTestPlan plan
         return Hosts(status).Find(host => Member(status, host).Off || !answering.Contains(host)) is { } away ? $"{away} is not back" : null;
     }
 
-    /// <summary>The journal remembers unsent writes that are not kept yet, and would apply that to the next test's guest.</summary>
-    private async Task AwaitReplicaAsync()
+    private async Task TryWaitAsync(TimeSpan timeout, Func<StatusDto, Task<string?>> whyWait)
     {
         try
         {
-            await cluster.WaitAsync(StepTimeout, status => Vm(status, TestGuest.Name)?.Replication?.Problem);
+            await cluster.WaitAsync(timeout, whyWait);
         }
         catch (ProcedureException)
         {
-            // The guest must go, also if its replication does not work.
+            // The clean-up goes on without it.
         }
     }
 
@@ -61,7 +68,8 @@ internal sealed class SelfTestCleanUp(ClusterOperator cluster, SelfTestPlan plan
     {
         // The host refuses this if another guest has the test guest's name.
         await _guest.AskAsync(host, SelfTestAction.Describe);
-        await AwaitReplicaAsync();
+        // The journal remembers unsent writes that are not kept yet, and would apply that to the next test's guest.
+        await TryWaitAsync(StepTimeout, status => Task.FromResult(Vm(status, TestGuest.Name)?.Replication?.Problem));
         await cluster.OrderAsync(ApiContract.Vm, new VmCommand(TestGuest.Name, VmAction.Stop, null, cluster.Call.Terminal.Operator));
         await cluster.WaitAsync(StepTimeout, status => Vm(status, TestGuest.Name)?.Host is null ? null : "the guest has not stopped");
         await _guest.AskAsync(host, SelfTestAction.Remove);

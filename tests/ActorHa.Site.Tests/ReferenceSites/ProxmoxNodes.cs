@@ -51,7 +51,8 @@ internal abstract class ProxmoxNodes(SiteMachines machines) : ReferenceSite(mach
         var disk = $"{(isLocal ? "local" : StorageName)}:0,import-from=/run/empty.raw,format=raw";
         await Machines.Console.ShellAsync(host, "truncate --size 1M /run/empty.raw");
         await RunAsync(host, $"qm create {id} --name {name} --memory 64 --onboot 1 --net0 virtio={mac},bridge=vmbr0 --virtio0 {disk}");
-        await RunAsync(host, $"qm start {id}");
+        // A process that the test starts is outside the host's control group, and would not hang with the host.
+        await RunAsync(host, $"systemd-run --quiet --wait --property=KillMode=process qm start {id}");
     }
 
     public override async Task DeleteGuestAsync(string host, string name)

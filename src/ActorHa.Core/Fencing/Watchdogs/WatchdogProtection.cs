@@ -35,6 +35,10 @@ public static class WatchdogProtection
         return h.WhyWatchdogIsSuspended is { } why ? $"its watchdog is not armed: {why}" : "its watchdog is not armed";
     }
 
+    /// <summary>Whether it would count, and its host has disarmed it because no failover could follow a reset.</summary>
+    public static bool IsSuspended(ClusterState s, MemberName host) =>
+        s.Host(host).WhyWatchdogIsSuspended is not null && WhyNoProof(s, host) is null;
+
     /// <summary>
     /// Why the host does not count as off when its watchdog's time is over; null = it does. Only a drill shows that a timer resets this
     /// machine, and the timer of a sleeping host stands still.
