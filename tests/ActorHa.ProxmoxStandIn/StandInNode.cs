@@ -137,7 +137,8 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     /// <summary>The parts of <c>corosync.conf</c> that say who has a vote.</summary>
     private string Corosync()
     {
-        var nodes = Nodes.Select((name, i) => $"  node {{\n    name: {name}\n    nodeid: {i + 1}\n    quorum_votes: 1\n{Rings(name)}  }}\n");
+        var nodes = Nodes.Select((name, i) =>
+            $"  node {{\n    name: {name}\n    nodeid: {i + 1}\n    quorum_votes: 1\n{Rings(name)}  }}\n");
         var device = HasWitness ? "  device {\n    model: net\n    votes: 1\n  }\n" : "";
         return $"nodelist {{\n{string.Concat(nodes)}}}\n\nquorum {{\n{device}  provider: corosync_votequorum\n}}\n";
 

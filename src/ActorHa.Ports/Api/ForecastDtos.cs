@@ -32,7 +32,7 @@ public sealed record HostForecastDto(string Host, string? Obstacle, string? Cave
     /// <summary>How many VMs would stay down although they are meant to come back.</summary>
     public int Stranded => Vms.Count(vm => vm is { Target: null, Intended: false });
 
-    /// <summary>How much later the failover is after a pulled cord, where the watchdog stands in for a silent BMC; null elsewhere.</summary>
+    /// <summary>How much later the failover is after a pulled cord, where a watchdog backs a BMC; null elsewhere.</summary>
     public int? PulledCordSeconds { get; init; }
 
     /// <summary>The guests that run there and are neither managed nor ignored. They do not count as stranded.</summary>

@@ -52,16 +52,19 @@ public sealed class WatchdogAloneTests
     [InlineData(true)]
     public void Beside_a_BMC_a_drilled_watchdog_covers_a_pulled_cord(bool isDrilled)
     {
-        const string bmc = """
+        const string mac = "00:15:17:00:00:01", bmc = """
             cluster.devices.bmc { driver = ipmi, user = fencer }
             cluster.hosts.a.fencing = [ { device = bmc, plug = "192.0.2.21" } ]
             """;
-        var timer = new DrilledTimer("/dev/watchdog0", "wdat_wdt", TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(10), []);
+        var timer = new DrilledTimer("/dev/watchdog0", "wdat_wdt", TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(10), [mac]);
         var s = Observing($"{Config}\n{bmc}")
+            .With(A, h => h with { Macs = [mac], Hardware = AtB.Hardware })
             .With(A, h => h with { WatchdogDrilled = isDrilled ? new(timer, TimeSpan.FromSeconds(9.5), 1) : null });
+        s = s.Evolve([new FencingArmed(A, Arming.Fingerprint(s, A), "")], 2);
 
         var forecast = ForecastMapper.Of(s, AtB, new([A, B, new("w")]), new(s.Config, [])).Hosts[0];
 
+        Assert.Null(forecast.Obstacle);
         Assert.Equal((isDrilled, isDrilled), (forecast.Caveat is null, forecast.PulledCordSeconds > 0));
     }
 

@@ -15,7 +15,7 @@ public sealed class HostBlade(LabHost host, int slot) : IBlade
     public uint BootCount => host.BootCount;
 
     /// <summary>Whether it has power.</summary>
-    public bool HasPower => host.HasPower;
+    public bool HasPower => host.ShowsPower;
 
     /// <summary>Everything in it is gone when this returns.</summary>
     public void CutPower() => host.Switch(isOn: false);

@@ -20,6 +20,8 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
     private long _bootedAt;
     private volatile bool _power;
     private volatile uint _boots;
+    private volatile bool _showsPower;
+    private bool _isResetting;
     private bool _hasSupply = true;
     private bool _isOutletOff;
     private string _bootId = "";
@@ -32,6 +34,9 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
 
     /// <summary>Whether it has power. True also for a host that hangs or whose first process was killed; false after an orderly shutdown.</summary>
     public bool HasPower => _power;
+
+    /// <summary>Whether its fence device sees power. A reset does not interrupt that.</summary>
+    public bool ShowsPower => _showsPower;
 
     /// <summary>Whether all its processes stand still.</summary>
     public bool Frozen => _power && group.Frozen;
@@ -78,6 +83,19 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
             var took = Stopwatch.GetElapsedTime(start);
             GoOff();
             say($"{Name}: power cut, all processes gone after {took.TotalMilliseconds:0.0} ms");
+        }
+    }
+
+    /// <summary>Ends everything in it and boots it again, unless it is off.</summary>
+    public void Reset()
+    {
+        lock (_gate)
+        {
+            if (!_power) return;
+            _isResetting = true;
+            CutPower();
+            _isResetting = false;
+            RestorePower();
         }
     }
 
@@ -128,7 +146,7 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
                 network.Unplug(Name);
                 throw;
             }
-            _power = true;
+            _power = _showsPower = true;
             _boots++;
             _bootedAt = Stopwatch.GetTimestamp();
             say($"{Name}: power on, boot {_boots}, boot id {_bootId}");
@@ -271,7 +289,9 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
             }
             network.Unplug(Name);
             group.Kill();
+            _isResetting = reboots;
             GoOff();
+            _isResetting = false;
             say($"{Name}: shut down in an orderly way, off");
             if (reboots) RestorePower();
         }
@@ -280,6 +300,7 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
     private void GoOff()
     {
         _power = false;
+        _showsPower = _isResetting;
         _life = null;
     }
 

@@ -60,12 +60,18 @@ public sealed class LabWatchdog : IAsyncDisposable
             if (Expired() is { } after)
             {
                 _say($"{_host.Name}: its watchdog was not fed for {after.TotalSeconds:0.00} s: reset");
-                _host.CutPower();
-                while (File.Exists(_hold) && !_end.IsCancellationRequested) await Task.Delay(LookEvery, CancellationToken.None);
-                if (!_end.IsCancellationRequested) _host.RestorePower();
+                if (File.Exists(_hold)) await HoldDownAsync();
+                else _host.Reset();
             }
             await Task.Delay(LookEvery, CancellationToken.None);
         }
+    }
+
+    private async Task HoldDownAsync()
+    {
+        _host.CutPower();
+        while (File.Exists(_hold) && !_end.IsCancellationRequested) await Task.Delay(LookEvery, CancellationToken.None);
+        if (!_end.IsCancellationRequested) _host.RestorePower();
     }
 
     /// <summary>How long it was not fed, if that is too long; it then stands still, as after any reset.</summary>

@@ -2,7 +2,7 @@ using ActorHa.ProxmoxStandIn.Replication;
 
 namespace ActorHa.ProxmoxStandIn.Machines;
 
-/// <summary>A VM's <c>virtio0</c> on a storage of type <c>dir</c> or <c>nfs</c>, with the names and paths of pve-storage's base plugin.</summary>
+/// <summary>A VM's <c>virtio0</c> on a <c>dir</c> or <c>nfs</c> storage, with the names and paths of pve-storage's base plugin.</summary>
 internal sealed class FolderStorage(StandInNode node)
 {
     /// <summary>Allocates a VM's first volume, and copies an image into it.</summary>

@@ -63,8 +63,10 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         Assert.False(code is Cli.ExitCodes.Refused or Cli.ExitCodes.Bad, text);
         foreach (var host in SiteMachines.Hosts) await AwaitBootAsync(before[host]);
         await settle();
-        await AwaitAsync("the update to end", async () => (await Console.ExecuteAsync("pve1", "systemctl is-active actorha-update")).Text == "inactive");
+        await AwaitAsync("the update to end", HasEndedAsync);
         return new([Bound, Unmanaged]);
+
+        async Task<bool> HasEndedAsync() => (await Console.ExecuteAsync("pve1", "systemctl is-active actorha-update")).Text == "inactive";
     }
 
     /// <summary>As docs/operate.md says.</summary>
@@ -156,10 +158,11 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
     private async Task<EventPrice> RenewCertificatesAsync()
     {
         var file = $"{machines.Shared}/member.crt";
+        var sign = $"openssl x509 -in {file} -CA ca.crt -CAkey ca.key -days 300 -out {file}";
         foreach (var member in Members)
         {
             await Console.ShellAsync(member, $"cp /etc/actorha/tls/member.crt {file}");
-            await Console.ShellAsync("pve1", $"cd /etc/actorha/tls; openssl x509 -in {file} -CA ca.crt -CAkey ca.key -days 300 -out {file}");
+            await Console.ShellAsync("pve1", $"cd /etc/actorha/tls; {sign}");
             await Console.ShellAsync(member, $"for to in /etc/actorha/*/member.crt; do cp {file} $to; done");
             var aged = await EndOfCertificateAsync(member);
             await Console.ExecuteAsync(member, "systemctl restart actorha-agent");

@@ -19,13 +19,16 @@ internal abstract class ProxmoxNodes(SiteMachines machines) : ReferenceSite(mach
     /// <summary>What the storage <c>local</c> allows.</summary>
     protected virtual string LocalContent => "iso,images";
 
+    /// <summary>The folder that the stand-in's nodes share.</summary>
+    protected string Store => $"{Machines.Shared}/store";
+
     private static string DotNet => Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
 
     private static string StandIn => typeof(StandInNode).Assembly.Location;
 
     public static string IdOf(string guest) => $"{101 + Guests.IndexOf(guest)}";
 
-    public virtual StandInNode Node(string host) => new(host, SiteMachines.Hosts, $"{Machines.Shared}/store", "/etc/pve", "/run/qemu-server")
+    public virtual StandInNode Node(string host) => new(host, SiteMachines.Hosts, Store, "/etc/pve", "/run/qemu-server")
     {
         Links = new Dictionary<string, string[]> { ["pve1"] = ["192.0.2.11"], ["pve2"] = ["192.0.2.12"] },
     };
@@ -41,7 +44,7 @@ internal abstract class ProxmoxNodes(SiteMachines machines) : ReferenceSite(mach
     {
         var id = IdOf(name);
         var mac = $"BC:24:11:00:01:{id[1..]}";
-        string[] serial = ["-chardev", $"socket,id=serial0,path={SerialRecorder.SocketOf(Machines.Paths.Dir, name)}", "-serial", "chardev:serial0"];
+        string[] serial = ["-serial", $"unix:{SerialRecorder.SocketOf(Machines.Paths.Dir, name)}"];
         await File.WriteAllLinesAsync(Node(host).ArgumentsOf(id),
         [
             "-kernel", $"{Machines.Paths.Shared}/kernel", "-append", KernelArguments(name), .. SiteFiles.Vms.Contains(name) ? serial : [],
@@ -66,14 +69,15 @@ internal abstract class ProxmoxNodes(SiteMachines machines) : ReferenceSite(mach
     {
         // The hosts see only the lab's folder, and have no .NET runtime for the stand-in.
         const string copy = """mkdir "$1"; cp -a "$2/dotnet" "$2/host" "$2/shared" "${3%.dll}".* "$1" """;
-        await SiteMachines.RunAsync(copy, $"{Machines.Shared}/programs", DotNet, StandIn);
+        var programs = $"{Machines.Shared}/programs";
+        await SiteMachines.RunAsync(copy, programs, DotNet, StandIn);
         foreach (var host in SiteMachines.Hosts) Node(host).Install($"{Machines.Shared}/{host}");
         var local = $"dir: local\n\tpath /var/lib/vz\n\tcontent {LocalContent}\n";
-        await File.WriteAllTextAsync($"{Machines.Shared}/store/tree/storage.cfg", $"{local}\n{StorageSection}");
+        await File.WriteAllTextAsync($"{Store}/tree/storage.cfg", $"{local}\n{StorageSection}");
         await Machines.InstallOnHostsAsync($"openssh-client qemu-utils {morePackages}");
         await Machines.OnHostsAsync($"""
             cd {Machines.Shared}/$(hostname)
-            sed -i "s|^exec '[^']*' '{StandIn}'|exec ../programs/dotnet ../programs/{Path.GetFileName(StandIn)}|; s|\.\./|{Machines.Shared}/|g" *
+            sed -i "s|^exec '[^']*' '{StandIn}'|exec {programs}/dotnet {programs}/{Path.GetFileName(StandIn)}|" *
             cp qm kvm pvecm pvesm pvesr ha-manager corosync-cmapctl corosync-quorumtool /usr/sbin
             printf '#!/bin/sh\nexec ip link set "$1" master vmbr0 up\n' | install /dev/stdin /usr/sbin/pve-bridge
             mkdir -p /etc/pve /var/lib/vz

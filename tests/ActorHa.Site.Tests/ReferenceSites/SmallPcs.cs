@@ -32,8 +32,8 @@ internal sealed class SmallPcs(SiteMachines machines) : ProxmoxNodes(machines)
         await StartNodesAsync("busybox-static");
         await Machines.OnHostsAsync($"""
             cp -a {machine}/zfs {machine}/dd {machine}/in-machine /usr/local/sbin
-            mkdir -p {Machines.Shared}/store/lib/$(hostname)/pve-manager
-            ln -s {Machines.Shared}/store/lib/$(hostname)/pve-manager /var/lib
+            mkdir -p {Store}/lib/$(hostname)/pve-manager
+            ln -s {Store}/lib/$(hostname)/pve-manager /var/lib
             cat >/etc/systemd/system/zfs-import.service <<END
             [Unit]
             Before=pve-cluster.service

@@ -42,7 +42,7 @@ public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : RecoveryPro
         await WithDashboardAsync("pve2", (browser, page) => browser.CheckAsync(page, "tutorial"));
     }
 
-    /// <summary>proxmox-mail-forward takes the subject and the first text part of root's mail (proxmox-notify, new_forwarded_mail).</summary>
+    /// <summary>proxmox-mail-forward takes the subject and the first text part (proxmox-notify, new_forwarded_mail).</summary>
     private async Task MailFromTheWitnessAsync()
     {
         // The member that has run for the longest time sends for all.
