@@ -82,10 +82,11 @@ public sealed class AgentClient(string socket, TimeSpan requestTimeout)
         }
     }
 
-    /// <summary>Sends a request again only if the agent has not received it, or has answered that it did nothing.</summary>
+    /// <summary>Sends an order again only if the agent has not received it, or has answered that it did nothing.</summary>
     private async Task<(int Status, ReadOnlyMemory<byte> Body)> ExchangeWhenStartedAsync(
         string method, string path, byte[]? json, CancellationToken cancel)
     {
+        var mayRepeat = method == "GET";
         while (StartWait is { HasTimeLeft: true })
         {
             try
@@ -96,6 +97,11 @@ public sealed class AgentClient(string socket, TimeSpan requestTimeout)
             catch (NoAnswerException e) when (e.InnerException is SocketException { SocketErrorCode: not SocketError.AccessDenied })
             {
                 if (!StartWait.IsUnitStarting(socket)) throw;
+            }
+            catch (IOException) when (mayRepeat)
+            {
+                // The agent has stopped during a query, as it does after a change of the members.
+                mayRepeat = false;
             }
             await StartWait.PauseAsync(cancel);
         }

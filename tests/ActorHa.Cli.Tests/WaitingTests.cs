@@ -27,6 +27,23 @@ public sealed class WaitingTests
         Assert.Equal("not quorate", (await client.PostAsync("/command", Accepted, CancellationToken.None)).Because);
     }
 
+    [Theory]
+    [InlineData("GET", 2)]
+    [InlineData("POST", 1)]
+    public async Task After_a_lost_connection_a_query_is_repeated_once_and_an_order_is_not(string method, int requests)
+    {
+        await using var agent = await FakeAgent.StartAsync();
+        agent.Answers[$"{method} /command"] = new Func<HttpContext, Task>(context => Task.Run(context.Abort));
+        var terminal = new Terminal { Out = TextWriter.Null, Error = TextWriter.Null, In = TextReader.Null };
+        var client = new AgentClient(agent.Socket, TimeSpan.FromMinutes(1)) { StartWait = new(terminal, TimeSpan.FromMinutes(5)) };
+
+        await Assert.ThrowsAsync<NoAnswerException>(() => method == "GET"
+            ? client.GetAsync<CommandResult>("/command", CancellationToken.None)
+            : client.PostAsync("/command", Accepted, CancellationToken.None));
+
+        Assert.Equal(requests, agent.Heard.Count);
+    }
+
     [Fact]
     public async Task A_monitoring_system_gets_the_state_starting_at_once()
     {
