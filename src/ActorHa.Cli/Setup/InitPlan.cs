@@ -97,7 +97,8 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
     private static (ClusterDraft, ImportReport) ReadProxmox(LocalMachine host, string? witness)
     {
         var (draft, report) = (new ClusterDraft(), new ImportReport());
-        new ProxmoxImport(new ImportFileReader(), report, draft) { Witness = witness }.Read(new ProxmoxFiles([host.At("/etc/pve")]));
+        var files = new ProxmoxFiles([host.At("/etc/pve")], needsVms: false);
+        new ProxmoxImport(new ImportFileReader(), report, draft) { Witness = witness }.Read(files);
         return (draft, report);
     }
 

@@ -13,12 +13,14 @@ internal sealed record ProxmoxVmFile(string Path, string Vmid, string? Node);
 /// <summary>Finds the Proxmox VE files to import. A path may be /etc/pve or a copy of it, one node's folder, or a single file.</summary>
 internal sealed partial class ProxmoxFiles
 {
+    /// <param name="paths">The files and folders.</param>
+    /// <param name="needsVms">False where the nodes alone are worth reading, as for a new cluster.</param>
     /// <exception cref="HoconException">A path leads to nothing that is understood.</exception>
-    public ProxmoxFiles(IEnumerable<string> paths)
+    public ProxmoxFiles(IEnumerable<string> paths, bool needsVms = true)
     {
         foreach (var path in paths)
         {
-            if (Directory.Exists(path)) AddFolder(path);
+            if (Directory.Exists(path)) AddFolder(path, needsVms);
             else if (Path.GetFileName(path) == "storage.cfg") Storages.Add(path);
             else if (Path.GetFileName(path) == "replication.cfg") Replications.Add(path);
             else if (Path.GetFileName(path) == "corosync.conf") Corosync = path;
@@ -66,7 +68,7 @@ internal sealed partial class ProxmoxFiles
         Vms.Add(new(path, file.Groups[1].Value, NodeOf(path)));
     }
 
-    private void AddFolder(string path)
+    private void AddFolder(string path, bool needsVms)
     {
         var before = Vms.Count;
         var nodes = Path.Combine(path, "nodes");
@@ -80,7 +82,7 @@ internal sealed partial class ProxmoxFiles
         if (File.Exists(Path.Combine(path, "replication.cfg"))) Replications.Add(Path.Combine(path, "replication.cfg"));
         if (File.Exists(Path.Combine(path, "corosync.conf"))) Corosync = Path.Combine(path, "corosync.conf");
         if (Path.Combine(path, ProxmoxShutdownPolicy.FileName) is var datacenter && File.Exists(datacenter)) Datacenter = datacenter;
-        if (Vms.Count == before)
+        if (needsVms && Vms.Count == before)
         {
             const string why = "without quorum, or with pve-cluster stopped, /etc/pve is empty";
             throw ImportError.Of(path, "a folder without virtual machines", "/etc/pve, or one with files such as 101.conf", why);

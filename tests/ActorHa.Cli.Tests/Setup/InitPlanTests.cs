@@ -54,6 +54,14 @@ public sealed class InitPlanTests : IDisposable
         Assert.Contains("Expected an IP address", _asked.ToString());
     }
 
+    [Fact]
+    public void Proxmox_VE_need_not_have_a_guest_yet()
+    {
+        _machine.With("/etc/pve/corosync.conf", DoctorTests.TwoNodes).With("/etc/pve/nodes/pve1/config", "");
+        var plan = Make(new InitOptions { Witness = "witness=192.0.2.13", Fence = "watchdog" });
+        Assert.Equal((2, 0), (plan.Config.Hosts.Count, plan.Config.Vms.Count));
+    }
+
     [Theory]
     [InlineData("", true)]
     [InlineData("no", false)]
