@@ -87,7 +87,7 @@ internal sealed class ClusterOperator(CommandContext call)
 
     /// <summary>Waits until the site could lose any one host.</summary>
     /// <param name="timeout">The longest wait.</param>
-    /// <param name="undrilled">Hosts whose guests need not be able to fail over yet, because their watchdog awaits its drill.</param>
+    /// <param name="undrilled">Hosts whose guests need not be able to fail over yet, because their watchdog or plug awaits its drill.</param>
     public Task<StatusDto> WaitUntilReadyAsync(TimeSpan timeout, params IReadOnlyList<string> undrilled) =>
         WaitAsync(timeout, status => WhyNotReadyAsync(status, undrilled));
 
@@ -123,12 +123,20 @@ internal sealed class ClusterOperator(CommandContext call)
 
     public static bool IsOnItsWay(VmDto vm) => vm is { Move: not null } or { State: VmState.Assigned or VmState.Starting };
 
+    /// <summary>Whether a host's fence device has passed a check, was never drilled, and does not count: a new smart plug.</summary>
+    public static bool NeedsFirstDrill(MemberDto host) =>
+        host.Protection is { Ready: false, IsDrilled: false, Drill: null, ProvenAgeMs: not null };
+
     private async Task<string?> WhyNotReadyAsync(StatusDto status, IReadOnlyList<string> undrilled)
     {
-        MemberDto AsDrilled(MemberDto member) => undrilled.Contains(member.Name) && member.Protection is { Watchdog.IsOnlyFence: true }
-            ? member with { Protection = member.Protection with { Ready = true } }
-            : member;
+        bool AwaitsDrill(MemberDto member) =>
+            undrilled.Contains(member.Name) && (member.Protection is { Watchdog.IsOnlyFence: true } || NeedsFirstDrill(member));
+        MemberDto AsDrilled(MemberDto member) =>
+            AwaitsDrill(member) ? member with { Protection = member.Protection! with { Ready = true } } : member;
         var afterDrills = status with { Members = [.. status.Members.Select(AsDrilled)] };
+        // Any other host that cannot be fenced is still not ready.
+        if (status.Members.Any(AwaitsDrill))
+            afterDrills = afterDrills with { Alarms = [.. status.Alarms.Where(alarm => alarm.Name != "not-protected")] };
         if (afterDrills.WhyUnhealthy() is { } unhealthy) return unhealthy;
         if (status.Members.FirstOrDefault(member => member.Verdict != "alive") is { } away) return $"{away.Name} is {away.Verdict}";
         if (status.Members.FirstOrDefault(member => member.Leaving) is { } leaving) return $"{leaving.Name} is being shut down";

@@ -21,7 +21,10 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
     public async Task RunAsync()
     {
         // The drills come first, because the other steps need a site that could lose any host.
-        foreach (var target in plan.Targets.Where(target => plan.Undrilled.Contains(target.Host))) await DrillWatchdogAsync(target);
+        foreach (var target in plan.Targets.Where(target => plan.UndrilledDevices.Contains(target.Host)))
+            await DrillAsync(target, isOfWatchdog: false);
+        foreach (var target in plan.Targets.Where(target => plan.Undrilled.Contains(target.Host)))
+            await DrillAsync(target, isOfWatchdog: true);
         await StartAsync();
         await MoveAsync(Hosts(await cluster.StatusAsync()).First(host => host != _host));
         await KillAsync();
@@ -34,21 +37,24 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         }
     }
 
-    private async Task DrillWatchdogAsync(SelfTestTarget target)
+    private async Task DrillAsync(SelfTestTarget target, bool isOfWatchdog)
     {
         var host = target.Host;
-        var step = Begin("watchdog drill of", host);
+        var (what, path, runbook) = isOfWatchdog
+            ? ("watchdog", ApiContract.WatchdogDrill, "watchdog")
+            : ("fence device", ApiContract.FenceDrill, "not-protected");
+        var step = Begin($"{what} drill of", host);
         foreach (var move in target.Moves) await cluster.MoveAsync(move.Vm, move.Target!, mayRestart: false);
-        await cluster.WaitUntilReadyAsync(StepTimeout, plan.Undrilled);
+        await cluster.WaitUntilReadyAsync(StepTimeout, plan.ToDrill());
 
         // The drill is not forced, so the cluster refuses it if any guest has come to the host meanwhile.
         var order = new FenceDrillCommand(host, cluster.Call.Terminal.Operator);
-        if (await FenceDrillCommands.RunAsync(cluster.Call, ApiContract.WatchdogDrill, order) != ExitCodes.Ok)
-            throw new ProcedureException($"the watchdog of {host} has not passed its drill (actorha alarm watchdog)");
-        await cluster.WaitAsync(StepTimeout, status => Member(status, host).Protection?.Watchdog?.WhyNot);
-        await cluster.WaitUntilReadyAsync(BootTimeout, plan.Undrilled);
+        if (await FenceDrillCommands.RunAsync(cluster.Call, path, order) != ExitCodes.Ok)
+            throw new ProcedureException($"the {what} of {host} has not passed its drill (actorha alarm {runbook})");
+        if (isOfWatchdog) await cluster.WaitAsync(StepTimeout, status => Member(status, host).Protection?.Watchdog?.WhyNot);
+        await cluster.WaitUntilReadyAsync(BootTimeout, plan.ToDrill());
         foreach (var move in target.Moves) await cluster.MoveAsync(move.Vm, host, mayRestart: false);
-        step.Proof = "watchdog";
+        step.Proof = what;
         step.HasPassed = true;
     }
 

@@ -27,7 +27,7 @@ internal sealed class SelfTestCleanUp(ClusterOperator cluster, SelfTestPlan plan
         foreach (var target in plan.Targets)
         {
             var away = target.Moves.Where(move => Vm(status, move.Vm)?.Host != target.Host).ToList();
-            if (away.Count > 0) await cluster.WaitUntilReadyAsync(BootTimeout, plan.Undrilled);
+            if (away.Count > 0) await cluster.WaitUntilReadyAsync(BootTimeout, plan.ToDrill());
             foreach (var move in away) await cluster.MoveAsync(move.Vm, target.Host, mayRestart: false);
         }
 

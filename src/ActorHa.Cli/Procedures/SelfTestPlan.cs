@@ -19,6 +19,9 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
     /// <summary>The targets whose watchdog does not count yet, and is drilled first.</summary>
     public IReadOnlyList<string> Undrilled { get; init; } = [];
 
+    /// <summary>The targets whose fence device counts only after a drill, which comes before all else.</summary>
+    public IReadOnlyList<string> UndrilledDevices { get; init; } = [];
+
     /// <summary>The storage is local ZFS, so a cut loses the writes since the last run of the guest's job.</summary>
     public bool IsReplicated { get; init; }
 
@@ -31,7 +34,8 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
             throw new ProcedureException($"{TestGuest.Name} exists already: if no test is running, add --clean-up");
         var hosts = Hosts(status).FindAll(host => host != status.Member && host == (only ?? host));
         var undrilled = hosts.FindAll(host => Member(status, host).Protection?.Watchdog?.WhyNot is not null);
-        status = await cluster.WaitUntilReadyAsync(TimeSpan.Zero, undrilled);
+        var undrilledDevices = hosts.FindAll(host => NeedsFirstDrill(Member(status, host)));
+        status = await cluster.WaitUntilReadyAsync(TimeSpan.Zero, [.. undrilled, .. undrilledDevices]);
         var site = await cluster.GetAsync<SiteDto>(ApiContract.Site);
         if (only is not null && !Hosts(status).Contains(only)) throw new ProcedureException($"there is no host {only}");
         if (site.Members.FirstOrDefault(IsTooOld) is { } old)
@@ -48,8 +52,11 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
             targets.Add(new(host, hasDevice, live) { Levels = [.. levels.Select(level => level.Name)] });
         }
         if (targets.Count == 0) throw new ProcedureException("the test cannot cut this machine's power: type it on another member");
-        return new(storage, targets, pullsCord) { Undrilled = undrilled };
+        return new(storage, targets, pullsCord) { Undrilled = undrilled, UndrilledDevices = undrilledDevices };
     }
+
+    /// <summary>The targets that have any drill before the guest is created.</summary>
+    public IReadOnlyList<string> ToDrill() => [.. Undrilled, .. UndrilledDevices];
 
     /// <summary>The same plan with what the hosts say of its storage.</summary>
     /// <exception cref="ProcedureException">The storage cannot be tested.</exception>
@@ -69,6 +76,8 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
 
     public IEnumerable<string> Describe()
     {
+        foreach (var host in UndrilledDevices)
+            yield return $"First the fence device of {host} is drilled: it CUTS that host's power, while no guest is there.";
         foreach (var host in Undrilled)
             yield return $"First the watchdog of {host} is drilled: it RESETS that host, while no guest is there.";
         var job = IsReplicated ? " with a replication job" : "";

@@ -53,6 +53,22 @@ public sealed class SelfTestTests
         Assert.Empty(site.Acts);
     }
 
+    [Theory]
+    [InlineData(true, false, Allowed)]
+    [InlineData(true, true, "first stop all guests: mail")]
+    [InlineData(false, false, "no drill")]
+    public async Task A_new_plug_is_drilled_first_if_it_has_answered_and_no_guest_runs(bool hasAnswered, bool mailRuns, string answer)
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        site.DevicesIdentifyHosts = false;
+        site.Members["rainbowdash"] = site.Members["rainbowdash"] with { Protection = new(false, "no drill", 0, hasAnswered ? 0 : null) };
+        site.Vms.Remove("blogs");
+        if (!mailRuns) site.Vms.Remove("mail");
+        var (_, plan, error) = await site.RunAsync(Test);
+        Assert.Contains(answer, error);
+        Assert.Equal(answer == Allowed, plan.Contains("the fence device of rainbowdash is drilled", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_drill_that_does_not_pass_ends_the_test_and_the_guests_return()
     {
