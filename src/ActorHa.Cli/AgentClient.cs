@@ -102,6 +102,7 @@ public sealed class AgentClient(string socket, TimeSpan requestTimeout)
             {
                 // The agent has stopped during a query, as it does after a change of the members.
                 mayRepeat = false;
+                continue;
             }
             await StartWait.PauseAsync(cancel);
         }
