@@ -87,7 +87,7 @@ internal sealed class ClusterOperator(CommandContext call)
 
     /// <summary>Waits until the site could lose any one host.</summary>
     /// <param name="timeout">The longest wait.</param>
-    /// <param name="undrilled">Hosts whose guests need not be able to fail over yet, because their watchdog or plug awaits its drill.</param>
+    /// <param name="undrilled">Hosts whose guests need not be able to fail over yet, because they await a drill.</param>
     public Task<StatusDto> WaitUntilReadyAsync(TimeSpan timeout, params IReadOnlyList<string> undrilled) =>
         WaitAsync(timeout, status => WhyNotReadyAsync(status, undrilled));
 
