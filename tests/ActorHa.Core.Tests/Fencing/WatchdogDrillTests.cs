@@ -29,6 +29,22 @@ public sealed class WatchdogDrillTests
     }
 
     [Fact]
+    public void A_reset_is_timed_before_suspect_after_ends_because_the_host_may_boot_sooner()
+    {
+        var c = Unfed().Later(12).Sees(B, Verdict.Looking, heardAgo: 2);
+        c.Decides().ThenRecords<WatchdogDrillTimed>(timed => timed.SilentAfter == Sec(10));
+        c.Settle();
+        c.Later(5).And(Joins(B, 2), Admits(B, 2)).Decides().ThenBecause("good: reset after 10.0 s");
+    }
+
+    [Theory]
+    [InlineData(6, 3, Verdict.Looking)]
+    [InlineData(11.5, 1, Verdict.Looking)]
+    [InlineData(13, 3, Verdict.AgentSilent)]
+    public void A_short_stall_or_a_silent_agent_is_not_taken_for_the_reset(double seconds, double heardAgo, Verdict verdict) =>
+        Unfed().Later(seconds).Sees(B, verdict, heardAgo).Decides().ThenNothing("waiting for it to be reset");
+
+    [Fact]
     public void The_host_opens_its_timer_and_stops_feeding_it_once_that_is_recorded()
     {
         var c = Site().After(Order).As(B);

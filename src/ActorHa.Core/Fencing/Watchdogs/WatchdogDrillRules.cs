@@ -19,6 +19,9 @@ internal static class WatchdogDrillRules
     /// <summary>How much too short it may be: the last feeding and the last heartbeat are earlier, and chips round their timeout.</summary>
     private static readonly TimeSpan EarlierBy = TimeSpan.FromSeconds(2);
 
+    /// <summary>Long enough for several probes, and shorter than any boot.</summary>
+    private static readonly TimeSpan ShortestSilence = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan StartsWithin = TimeSpan.FromMinutes(1);
 
     /// <summary>An operator orders the drill. This member will measure it.</summary>
@@ -113,7 +116,7 @@ internal static class WatchdogDrillRules
         var (peer, unfed) = (v.Peer(host), v.Learned.Of(drill.Unfed, v.Now));
         // Also after a silence, which was then only the network's.
         if (peer.HeardAt - unfed > Limit(timer)) return Late(host, timer);
-        if (drill.SilentAfter is not null || peer.Verdict is not (Verdict.Silent or Verdict.PoweredOff)) return null;
+        if (drill.SilentAfter is not null || !HasFallenSilent(v, peer, unfed + Limit(timer))) return null;
         // An entry that was learned late, or heartbeats that were missed, would make the time seem shorter.
         if (v.LateAt > v.Learned.Of(drill.Index, v.Now) || !(v.HearsSince <= unfed))
             return Abort(host, $"{v.Self} was stalled or cut off, and could not measure the time");
@@ -125,6 +128,14 @@ internal static class WatchdogDrillRules
         return Decision.Record(
             "watchdog-timed", $"{host} fell silent {after.TotalSeconds:0.0} s after its last feeding", new WatchdogDrillTimed(host, after));
     }
+
+    /// <summary>A host may boot within <c>suspect-after</c>, so a shorter silence counts once its reset is due.</summary>
+    private static bool HasFallenSilent(View v, PeerView peer, Instant resetDue) => peer.Verdict switch
+    {
+        Verdict.Silent or Verdict.PoweredOff => true,
+        Verdict.Looking => v.Now > resetDue && v.Now - peer.LivedAt >= ShortestSilence,
+        _ => false,
+    };
 
     private static Decision? AfterBoot(ClusterState s, View v, MemberName host, HostState h, WatchdogDrill drill, Refusals no)
     {
