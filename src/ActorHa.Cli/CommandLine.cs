@@ -127,11 +127,11 @@ public sealed class CommandLine
     {
         var name = new Argument<string?>("NAME")
         {
-            Description = "Alarm name; omit it for the troubleshooting guide",
+            Description = "Alarm name, or recover for the page on recovery; omit it for the troubleshooting guide",
             Arity = ArgumentArity.ZeroOrOne,
             HelpName = "NAME",
         };
-        name.CompletionSources.Add(_ => AlarmPages.Names.Select(n => new CompletionItem(n)));
+        name.CompletionSources.Add(_ => AlarmCommand.Names.Select(n => new CompletionItem(n)));
         var command = new Command("alarm", "Show an alarm's runbook (needs no agent)") { name };
         Act(command, (call, parsed) => Task.FromResult(AlarmCommand.Run(call, parsed.GetValue(name))));
         return command;

@@ -62,8 +62,8 @@ internal sealed class DashboardContent : IDisposable
         }));
     }
 
-    public Task<byte[]> RunbookAsync(string? name) => OfPictureAsync(picture =>
-        _renderer.Render<RunbookPage>(new(Frame(picture)) { [nameof(RunbookPage.Name)] = name }));
+    public Task<byte[]> RunbookAsync(string path) => OfPictureAsync(picture =>
+        _renderer.Render<RunbookPage>(new(Frame(picture)) { [nameof(RunbookPage.Path)] = path }));
 
     public Task<CommandResult> PreviewAsync(DashboardAction action, string user) => _worker.RunAsync(() => _source.Preview(action, user));
 

@@ -68,8 +68,6 @@ internal sealed partial class DashboardRoutes(
 
     private async Task ShowAsync(HttpContext context, string path, DashboardUser user)
     {
-        const string alarms = "/alarms/";
-        var runbook = path.StartsWith(alarms, StringComparison.Ordinal) ? path[alarms.Length..] : null;
         var mayAct = user.Role == DashboardRole.Operator;
         if (path == "/") await SendAsync(context, 200, Html, (await content.OverviewAsync(mayAct).WaitAsync(ContentTimeout)).Html);
         else if (path == "/act") await new ActionRoutes(content).AnswerAsync(context, user);
@@ -79,8 +77,7 @@ internal sealed partial class DashboardRoutes(
         else if (path == "/metrics") await SendAsync(context, "text/plain; version=0.0.4; charset=utf-8", content.MetricsAsync());
         else if (path == "/events") await FollowAsync(context, mayAct, access.StaysAdmitted(context, user));
         else if (path == "/login") await access.OfferAsync(context);
-        else if (runbook == "") await SendAsync(context, Html, content.RunbookAsync(null));
-        else if (AlarmPages.Names.Contains(runbook)) await SendAsync(context, Html, content.RunbookAsync(runbook));
+        else if (ManualHtml.PageAt(path) is { } page) await SendAsync(context, Html, content.RunbookAsync(page));
         else await SendAsync(context, 404, "There is no such page.");
     }
 

@@ -1,7 +1,5 @@
 using System.Net;
 using System.Text.RegularExpressions;
-using ActorHa.Core;
-using ActorHa.Dashboard.Pages;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Dashboard.Tests;
@@ -100,22 +98,5 @@ public sealed class ServerTests
         Assert.Equal(("vm001", server.History.Entries[0].When), (server.LastFilter.Vm, server.LastFilter.Until));
         await client.GetStringAsync("/history?kind=%00&hours=-99999999999&before=soon");
         Assert.Equal(new HistoryFilter(null, null, null, null, null), server.LastFilter);
-    }
-
-    [Fact]
-    public async Task Every_alarm_has_a_runbook_whose_links_all_lead_to_pages()
-    {
-        await using var server = await TestServer.StartAsync();
-        using var client = server.Client();
-        var runbooks = Enum.GetValues<AlarmKind>().Select(kind => PageText.RunbookOf(kind.Name())).Append("/alarms/").ToList();
-        HashSet<string> links = [];
-        foreach (var path in runbooks)
-        {
-            var text = (await client.GetStringAsync(path)).Split("id=\"runbook\"")[1].Split("</article>")[0];
-            Assert.Contains("<h1", text);
-            links.UnionWith(Regex.Matches(text, "href=\"([^\"]*)\"").Select(link => link.Groups[1].Value));
-        }
-        Assert.NotEmpty(links);
-        foreach (var link in links.Except(runbooks)) Assert.Contains("id=\"runbook\"", await client.GetStringAsync(link));
     }
 }

@@ -16,17 +16,18 @@ internal sealed class MarkdownPageRenderer
 
     private static readonly MarkdownPipeline Rules = new MarkdownPipelineBuilder().UsePipeTables().Build();
     private readonly List<string> _lines = [];
+    private readonly string _path;
     private readonly int _width;
 
-    private MarkdownPageRenderer(int width) => _width = Math.Min(width, MaxWidth);
+    private MarkdownPageRenderer(string path, int width) => (_path, _width) = (path, Math.Min(width, MaxWidth));
 
     /// <summary>Renders a page, and returns its lines.</summary>
-    /// <param name="markdown">The page as it is written.</param>
+    /// <param name="path">One of the <see cref="ManualPages"/>.</param>
     /// <param name="width">Columns of the terminal.</param>
-    public static IReadOnlyList<string> Of(string markdown, int width)
+    public static IReadOnlyList<string> Of(string path, int width)
     {
-        var page = new MarkdownPageRenderer(width);
-        page.Write(Markdown.Parse(markdown, Rules), "", isTight: false);
+        var page = new MarkdownPageRenderer(path, width);
+        page.Write(Markdown.Parse(ManualPages.Read(path), Rules), "", isTight: false);
         return page._lines;
     }
 
@@ -52,13 +53,13 @@ internal sealed class MarkdownPageRenderer
             case QuoteBlock quote:
                 // A quote lists an alarm's messages, one on each line, with placeholders in angle brackets.
                 foreach (var text in quote.OfType<LeafBlock>())
-                    foreach (var line in MarkdownText.OfQuote(text.Inline).Split('\n')) Wrap(line, $"{indent}  ", $"{indent}    ");
+                    foreach (var line in MarkdownText.OfQuote(text.Inline, _path).Split('\n')) Wrap(line, $"{indent}  ", $"{indent}    ");
                 break;
             case CodeBlock code:
                 _lines.AddRange(code.Lines.ToString().TrimEnd().Split('\n').Select(l => $"{indent}    {l.TrimEnd('\r')}"));
                 break;
             case LeafBlock text:
-                Wrap(MarkdownText.Of(text.Inline), indent, indent);
+                Wrap(MarkdownText.Of(text.Inline, _path), indent, indent);
                 break;
         }
     }
@@ -95,7 +96,7 @@ internal sealed class MarkdownPageRenderer
         }
     }
 
-    private static string TextOf(TableCell cell) => string.Join(' ', cell.OfType<LeafBlock>().Select(b => MarkdownText.Of(b.Inline)));
+    private string TextOf(TableCell cell) => string.Join(' ', cell.OfType<LeafBlock>().Select(b => MarkdownText.Of(b.Inline, _path)));
 
     /// <summary>Wraps text at the page's width.</summary>
     private void Wrap(string text, string first, string others)

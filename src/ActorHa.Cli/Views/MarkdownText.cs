@@ -3,7 +3,7 @@ using Markdig.Syntax.Inlines;
 
 namespace ActorHa.Cli.Views;
 
-/// <summary>Converts inline Markdown to plain text. A link's target is shown if it can be opened from here.</summary>
+/// <summary>Converts inline Markdown to plain text. A link is followed by the command or the path that opens its target.</summary>
 internal sealed class MarkdownText
 {
     /// <summary>A non-breaking space.</summary>
@@ -13,15 +13,16 @@ internal sealed class MarkdownText
     private const int MaxJoined = 50;
 
     private readonly StringBuilder _text = new();
+    private readonly string _page;
     private readonly bool _isQuote;
 
-    private MarkdownText(bool isQuote) => _isQuote = isQuote;
+    private MarkdownText(string page, bool isQuote) => (_page, _isQuote) = (page, isQuote);
 
     /// <summary>Converts the text to a single line.</summary>
-    public static string Of(ContainerInline? inlines) => new MarkdownText(false).Read(inlines);
+    public static string Of(ContainerInline? inlines, string page) => new MarkdownText(page, false).Read(inlines);
 
     /// <summary>Converts a quoted message. Line breaks are kept, and emphasised placeholders get angle brackets.</summary>
-    public static string OfQuote(ContainerInline? inlines) => new MarkdownText(true).Read(inlines);
+    public static string OfQuote(ContainerInline? inlines, string page) => new MarkdownText(page, true).Read(inlines);
 
     private string Read(ContainerInline? inlines)
     {
@@ -52,10 +53,10 @@ internal sealed class MarkdownText
                 _text.Append(link.Url);
                 break;
             case EmphasisInline { DelimiterCount: 1 } word when _isQuote:
-                _text.Append('<').Append(Of(word)).Append('>');
+                _text.Append('<').Append(Of(word, _page)).Append('>');
                 break;
             case LinkInline link:
-                AddLink(Of(link), link.Url ?? "");
+                AddLink(Of(link, _page), link.Url ?? "");
                 break;
             case ContainerInline others:
                 foreach (var inner in others) Add(inner);
@@ -66,15 +67,23 @@ internal sealed class MarkdownText
     private void AddLink(string words, string url)
     {
         _text.Append(words);
-        var path = url.Split('#')[0];
-        var isAlarm = !path.Contains('/') && path.EndsWith(".md", StringComparison.Ordinal);
-        var alarm = isAlarm ? path[..^".md".Length] : "";
-        // The target is left out for a link within the page, and if the link's text is the alarm's name.
-        if (path.Length == 0 || alarm == words) return;
-        if (alarm == "README") path = "actorha alarm";
-        else if (isAlarm) path = $"actorha alarm {alarm}";
-        else if (path.StartsWith("../../", StringComparison.Ordinal)) path = path["../../".Length..];
-        else if (path.StartsWith("../", StringComparison.Ordinal)) path = $"docs/{path["../".Length..]}";
-        _text.Append(" (").Append(path.Replace(' ', Joined)).Append(')');
+        var place = ManualLink.Of(_page, url) is { } link ? string.Join(", ", DirectionsTo(link, words)) : url;
+        if (place.Length > 0) _text.Append(" (").Append(place).Append(')');
+    }
+
+    /// <summary>The page and the section, each unless the reader knows it already.</summary>
+    private IEnumerable<string> DirectionsTo(ManualLink link, string words)
+    {
+        var isNamedRunbook = link.Path == $"{ManualPages.Runbooks}{words}.md";
+        if (link.Path != _page && !isNamedRunbook) yield return HowToOpen(link);
+        var section = link.Anchor.Replace('-', ' ');
+        if (section.Length > 0 && !words.Equals(section, StringComparison.OrdinalIgnoreCase)) yield return $"section \"{section}\"";
+    }
+
+    private static string HowToOpen(ManualLink link)
+    {
+        if (!ManualPages.All.Contains(link.Path)) return link.Location;
+        var command = link.Path == ManualPages.Guide ? "actorha alarm" : $"actorha alarm {ManualPages.NameOf(link.Path)}";
+        return command.Replace(' ', Joined);
     }
 }

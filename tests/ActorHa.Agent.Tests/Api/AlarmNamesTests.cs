@@ -14,7 +14,7 @@ public sealed class AlarmNamesTests
         Assert.All(Enum.GetValues<AlarmKind>().Select(AlarmKinds.Name), p =>
         {
             var page = File.ReadAllText(Path.Combine(Pages, $"{p}.md")).ReplaceLineEndings("\n");
-            Assert.StartsWith($"# {p}\n", page, StringComparison.Ordinal);
+            Assert.Matches($@"^# {p}: \S+ \S+", page);
             Assert.Contains($"[{p}]({p}.md)", index, StringComparison.Ordinal);
         });
     }
