@@ -25,6 +25,8 @@ need_linux() {
 
 # has PROGRAM: also where an ordinary user's PATH does not lead.
 has() {
+  # That theme is no program.
+  [ "$1" != mkdocs-material ] || { [ -d /usr/share/mkdocs/themes/material ]; return; }
   PATH=$PATH:/usr/sbin:/sbin$(printf ':%s' /usr/lib/postgresql/*/bin) command -v "$1" >/dev/null 2>&1
 }
 
@@ -71,6 +73,7 @@ package_of() {
     wirefilter) echo vde2 ;;
     ansible-playbook) echo ansible-core ;;
     shellcheck) echo shellcheck ;;
+    mkdocs-material) echo 'mkdocs mkdocs-material python3-pymdownx' ;;
     cc) echo 'gcc libc6-dev' ;;
     *) fail "no package is known for the program $1" ;;
   esac
