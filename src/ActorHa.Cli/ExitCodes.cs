@@ -2,7 +2,7 @@ using ActorHa.Import;
 
 namespace ActorHa.Cli;
 
-/// <summary>The command's exit codes. They are also listed in --help and in docs/operate.md.</summary>
+/// <summary>The command's exit codes. They are also listed in --help and in docs/commands.md.</summary>
 public static class ExitCodes
 {
     /// <summary>Success, or healthy.</summary>
@@ -20,11 +20,11 @@ public static class ExitCodes
     /// <summary>Something needs attention; <see cref="Help"/> lists the causes.</summary>
     public const int NeedsAttention = 4;
 
-    /// <summary>For --help. A test keeps the causes of code 4 equal to those in docs/operate.md.</summary>
+    /// <summary>For --help, the man page and the reference of commands.</summary>
     public const string Help = """
         Exit codes:
-          0  success, or healthy
-          1  refused by the cluster; a drill, a self-test or an update failed; or a hook could not be installed
+          0  success, healthy, or nothing to do
+          1  refused by the cluster; a drill, a self-test, an update or an awaited move failed; or a hook could not be installed
           2  bad usage, a bad file, or not confirmed by the operator
           3  no answer from the agent, or the output cannot be written; a command may still have been accepted
           4  needs attention:

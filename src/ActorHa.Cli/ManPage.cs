@@ -19,24 +19,29 @@ internal static class ManPage
         page.WriteLine(".SH OPTIONS");
         WriteParameters(root, page);
         page.WriteLine(".SH COMMANDS");
-        foreach (var command in root.Subcommands) WriteCommand(command, "actorha", page);
+        foreach (var (name, command) in Commands(root)) WriteCommand(name, command, page);
         page.WriteLine($".SH EXIT STATUS\n.nf\n{string.Join('\n', ExitCodes.Help.Split('\n').Skip(1).Select(Escape))}\n.fi");
         page.WriteLine(".SH FILES\n.TP\n.I /etc/actorha/actorha.conf\nThis member's configuration.");
         page.WriteLine(".TP\n.I /usr/share/doc/actorha\nThe manual and examples; begin with README.md.");
         return ExitCodes.Ok;
     }
 
-    private static void WriteCommand(Command command, string parent, TextWriter page)
+    /// <summary>The commands that people can run, each with its whole name.</summary>
+    public static IEnumerable<(string Name, Command Command)> Commands(Command parent, string parentName = "actorha")
     {
-        if (command.Hidden) return;
-        var name = $"{parent} {command.Name}";
-        if (command.Action is not null)
+        foreach (var command in parent.Subcommands.Where(command => !command.Hidden))
         {
-            page.WriteLine($".SS {Escape(string.Join(' ', command.Arguments.Select(Usage).Prepend(name)))}");
-            page.WriteLine(Escape(command.Description));
-            WriteParameters(command, page);
+            var name = $"{parentName} {command.Name}";
+            if (command.Action is not null) yield return (name, command);
+            foreach (var child in Commands(command, name)) yield return child;
         }
-        foreach (var child in command.Subcommands) WriteCommand(child, name, page);
+    }
+
+    private static void WriteCommand(string name, Command command, TextWriter page)
+    {
+        page.WriteLine($".SS {Escape(string.Join(' ', command.Arguments.Select(Usage).Prepend(name)))}");
+        page.WriteLine(Escape(command.Description));
+        WriteParameters(command, page);
     }
 
     private static void WriteParameters(Command command, TextWriter page)
@@ -50,7 +55,8 @@ internal static class ManPage
         }
     }
 
-    private static string Usage(Argument argument)
+    /// <summary>An argument as a synopsis shows it.</summary>
+    public static string Usage(Argument argument)
     {
         var name = argument.Arity.MaximumNumberOfValues > 1 ? $"{argument.Name}..." : argument.Name;
         return argument.Arity.MinimumNumberOfValues == 0 ? $"[{name}]" : name;

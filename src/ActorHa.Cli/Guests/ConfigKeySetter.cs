@@ -13,7 +13,7 @@ internal static class ConfigKeySetter
     {
         var settings = new Argument<string[]>("KEY=VALUE")
         {
-            Description = "A key below cluster, such as timers.suspect-after=1s; without a value, the default",
+            Description = "A key below cluster, such as timers.suspect-after=5s; without a value, the default",
             Arity = ArgumentArity.OneOrMore,
         };
         var set = new Command("set", "Change timers, policies, a watchdog's feed-for or the accepted risks") { settings };

@@ -2,13 +2,14 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Reflection;
 using System.Text.RegularExpressions;
+using ActorHa.Cli.Commands;
 
 namespace ActorHa.Cli.Tests.Pages;
 
 /// <summary>What the pages tell people to type is understood, and what is understood is told.</summary>
 public sealed partial class CommandsInPagesTests
 {
-    private static readonly RootCommand Tree = TreeOf(new CommandLine(Terminal.OfProcess()));
+    internal static readonly RootCommand Tree = TreeOf(new CommandLine(Terminal.OfProcess()));
 
     /// <summary>Words that stand for what people fill in, where any text would not do.</summary>
     private static readonly Dictionary<string, string> Examples = new() { ["N"] = "5", ["DURATION"] = "10s", ["WHEN"] = "2026-01-31" };
@@ -48,16 +49,16 @@ public sealed partial class CommandsInPagesTests
     }
 
     [Fact]
-    public void Every_command_and_each_of_its_options_is_in_the_manual()
+    public void The_reference_of_commands_is_that_of_this_program()
     {
-        var told = File.ReadAllText(Path.Combine(Page.Root, "docs/operate.md"));
-        var commands = Leaves(Tree, "actorha").Where(c => !c.Command.Hidden).ToList();
-        Page.None(commands.Where(c => !IsTold(told, c.Line, "")).Select(c => c.Line));
-        Page.None(commands.SelectMany(c => OptionsOf(c.Command).Where(o => !IsTold(told, c.Line, o)).Select(o => $"{c.Line} {o}")));
+        var (file, reference) = (Path.Combine(Page.Root, "docs/commands.md"), CommandReference.Of(Tree));
+        if (Environment.GetEnvironmentVariable("ACTORHA_REWRITE") == "1") File.WriteAllText(file, reference);
+        var isCurrent = File.ReadAllText(file).ReplaceLineEndings("\n") == reference;
+        Assert.True(isCurrent, "docs/commands.md is outdated: run this test with ACTORHA_REWRITE=1");
     }
 
     /// <summary>The arguments of each command, wherever it stands in a span or in a line of a block.</summary>
-    private static IEnumerable<(string Arguments, bool IsInBlock)> Typed(Page page)
+    internal static IEnumerable<(string Arguments, bool IsInBlock)> Typed(Page page)
     {
         var lines = page.Blocks.SelectMany(TypedLines);
         return page.Spans.Select(s => (Text: s, IsInBlock: false)).Concat(lines.Select(l => (Text: l, IsInBlock: true)))
@@ -81,7 +82,7 @@ public sealed partial class CommandsInPagesTests
     {
         var words = CommandLineParser.SplitCommandLine(arguments.Replace("[", "").Replace("]", "")).ToList();
         if (!isInBlock && IsName(words)) return [];
-        if (words is ["alarm", not "NAME" and var alarm] && !LinkTests.Exists($"docs/alarms/{alarm}.md")) return ["no such runbook"];
+        if (words is ["alarm", not "NAME" and var alarm] && !AlarmCommand.Names.Contains(alarm)) return ["no such runbook"];
         var parsed = Tree.Parse([.. words.Select(w => Examples.GetValueOrDefault(w, w))]);
         // The parser takes an unknown option for an optional argument.
         var unknown = parsed.Tokens.Where(t => t.Type == TokenType.Argument && t.Value.StartsWith("--", StringComparison.Ordinal));
@@ -94,16 +95,6 @@ public sealed partial class CommandsInPagesTests
         foreach (var word in words) command = command?.Subcommands.FirstOrDefault(c => c.Name == word);
         return command is not null;
     }
-
-    private static bool IsTold(string told, string line, string option) =>
-        told.Split('\n').Any(l => l.Contains($"`{line}", StringComparison.Ordinal) && l.Contains(option, StringComparison.Ordinal));
-
-    private static IEnumerable<string> OptionsOf(Command command) =>
-        command.Options.Select(o => o.Name).Where(o => o.StartsWith("--", StringComparison.Ordinal));
-
-    private static IEnumerable<(string Line, Command Command)> Leaves(Command command, string line) => command.Subcommands.Count == 0
-        ? [(line, command)]
-        : command.Subcommands.SelectMany(c => Leaves(c, $"{line} {c.Name}"));
 
     private static RootCommand TreeOf(CommandLine line) =>
         typeof(CommandLine).GetFields(BindingFlags.Instance | BindingFlags.NonPublic)

@@ -1,10 +1,9 @@
-using System.Text.RegularExpressions;
 using ActorHa.Core;
 
 namespace ActorHa.Cli.Tests.Pages;
 
-/// <summary>Monitoring depends on exit code 4, so the code, the help and the manual must give the same causes.</summary>
-public sealed partial class ExitCodeTests
+/// <summary>Monitoring depends on exit code 4, so the code and the help must give the same causes.</summary>
+public sealed class ExitCodeTests
 {
     private static readonly string[] InHelp =
         ExitCodes.Help.Split("needs attention:")[1].Trim().Split('\n', StringSplitOptions.TrimEntries);
@@ -15,15 +14,4 @@ public sealed partial class ExitCodeTests
         var named = string.Join(' ', InHelp).Split("is active: ")[1].Split(" forecast:")[0].Split(", ");
         Assert.Equal(Enum.GetValues<AlarmKind>().Where(k => k.FailsStatus()).Select(k => k.Name()).Order(StringComparer.Ordinal), named);
     }
-
-    [Fact]
-    public void The_manual_lists_the_same_causes_as_the_help()
-    {
-        var manual = File.ReadAllLines(Path.Combine(Page.Root, "docs/operate.md"))
-            .SkipWhile(line => line != "The causes of exit code 4:").Skip(1).TakeWhile(line => line.Length > 0);
-        Assert.Equal(string.Join(' ', InHelp), string.Join(' ', manual.Select(line => Markup().Replace(line, "").Trim())));
-    }
-
-    [GeneratedRegex("^- |`")]
-    private static partial Regex Markup();
 }

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace ActorHa.Cli.Tests.Pages;
 
-/// <summary>CASES.md names the scenarios and tests of each failure case in the manual.</summary>
+/// <summary>CASES.md names the scenarios and tests of each failure case.</summary>
 public sealed partial class HardCaseTests
 {
     /// <summary>The row that names each case's tests, by its number.</summary>
@@ -11,9 +11,6 @@ public sealed partial class HardCaseTests
 
     [Fact]
     public void No_case_is_missing() => Assert.Equal(Enumerable.Range(1, Rows.Count), Rows.Keys.Order());
-
-    [Fact]
-    public void Every_case_of_the_manual_has_its_tests() => Assert.Equal(RowsOf("docs/cases.md").Keys.Order(), Rows.Keys.Order());
 
     [Fact]
     public void Every_story_stands_in_the_row_of_its_case()

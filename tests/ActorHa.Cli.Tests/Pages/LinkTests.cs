@@ -33,7 +33,7 @@ public sealed class LinkTests
         Page.None(Page.Manual.Select(p => p.Path).Except(reached));
     }
 
-    private static bool Leads(Page from, string link)
+    internal static bool Leads(Page from, string link)
     {
         if (IsOfTheWeb(link)) return true;
         var (path, anchor) = Target(from.Path, link);
