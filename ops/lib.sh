@@ -136,6 +136,8 @@ find_dotnet() {
   fail "needs the .NET SDK 10 (https://dotnet.microsoft.com/download); none was found on PATH, in DOTNET_ROOT or at the usual places"
 }
 
+product_version() { sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$repository/Directory.Build.props"; }
+
 # folder_of PROJECT: what ships is in src/, the lab is in tests/.
 folder_of() { if [ -d "$repository/tests/$1" ]; then echo "$repository/tests/$1"; else echo "$repository/src/$1"; fi; }
 

@@ -1,3 +1,4 @@
+# The steps are in ops/publish. CONTRIBUTING.md says what the repository's owner must set up.
 name: Release
 
 on:
@@ -7,26 +8,46 @@ on:
 permissions:
   contents: read
 
+env:
+  IMAGE: ghcr.io/${{ github.repository }}/witness
+
 jobs:
+  # A wrong tag or a missing setting should not show only after hours of tests.
+  check:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: read
+      pages: read
+    outputs:
+      site: ${{ steps.pages.outputs.url }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: ops/publish check "$GITHUB_REF_NAME"
+      - name: Ask for the site's address, which needs GitHub Pages to be enabled
+        id: pages
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: gh api "repos/$GITHUB_REPOSITORY/pages" --jq '"url=" + .html_url' >>"$GITHUB_OUTPUT"
+
   test:
+    needs: check
     uses: ./.github/workflows/test.yml
     with:
       release: true
 
-  release:
-    needs: test
+  build:
+    needs: check
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    environment: release
     container:
       image: debian:12
       # debootstrap and podman mount file systems.
-      options: --privileged
-    defaults:
-      run:
-        shell: bash
+      options: --privileged --volume /var/tmp
     steps:
-      # Without git, the checkout would be an archive without history.
+      # Without git, the checkout would be an archive without the commit's date.
       - name: Install git and the libraries that .NET needs
         run: |
           apt-get update
@@ -34,43 +55,113 @@ jobs:
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
-      - name: Check that the tag names the version
-        run: |
-          if ! grep -qF "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props; then
-            echo "::error::The tag $GITHUB_REF_NAME does not match the version in Directory.Build.props."
-            exit 1
-          fi
-      # The build is a step of its own, so that the signing key is not in its environment.
-      - name: Build the packages
-        run: |
-          ops/package --arch amd64
-          ops/package --arch arm64
-      - name: Build the witness's images
-        run: ops/witness-image artifacts/actorha_*.deb
-      - uses: actions/upload-artifact@v4
+      - run: ops/publish build
+      - uses: actions/upload-artifact@v7
         with:
-          name: witness-images
-          path: artifacts/actorha-witness_*.tar
+          name: download
+          path: artifacts/publish/download
           if-no-files-found: error
-      - name: Install the signing tools
-        run: apt-get install -y --no-install-recommends apt-utils gpg gpg-agent gpgv
-      - name: Build and sign the APT repository
+
+  # Only this job gets the signing key, if there is one.
+  site:
+    needs: [check, test, build]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    environment: release
+    container: debian:12
+    steps:
+      - name: Install git
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v8
+        with:
+          name: download
+          path: artifacts/publish/download
+      - run: ops/publish site "$SITE" "$IMAGE"
         env:
+          SITE: ${{ needs.check.outputs.site }}
+          ACTORHA_SOURCES_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}
           RELEASE_SIGNING_KEY: ${{ secrets.RELEASE_SIGNING_KEY }}
-        run: |
-          GNUPGHOME=$(mktemp -d)
-          export GNUPGHOME
-          trap 'gpgconf --kill gpg-agent; rm -rf "$GNUPGHOME"' EXIT
-          gpg --batch --import <<<"${RELEASE_SIGNING_KEY:?this secret is missing, see CONTRIBUTING.md}"
-          key=$(gpg --batch --with-colons --list-secret-keys | awk -F : '$1 == "fpr" && !seen++ { print $10 }')
-          ops/release --key "$key" artifacts/actorha_*.deb
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
-          name: release
-          path: artifacts/release
+          path: artifacts/publish/site
+          retention-days: 7
+      - uses: actions/upload-artifact@v7
+        with:
+          name: notes
+          path: artifacts/publish/notes.md
           if-no-files-found: error
+
+  pages:
+    needs: site
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deployment.outputs.page_url }}
+    steps:
+      - uses: actions/deploy-pages@v5
+        id: deployment
+
+  image:
+    needs: site
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v8
+        with:
+          name: download
+          path: artifacts/publish/download
+      - run: sudo --preserve-env=REGISTRY_USER,REGISTRY_PASSWORD ops/publish image "$IMAGE"
+        env:
+          REGISTRY_USER: ${{ github.actor }}
+          REGISTRY_PASSWORD: ${{ github.token }}
+
+  # The release comes last, because its text names the site and the image.
+  release:
+    needs: [pages, image]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      contents: write
+      id-token: write
+      attestations: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v8
+        with:
+          name: download
+          path: artifacts/publish/download
+      - uses: actions/download-artifact@v8
+        with:
+          name: notes
+          path: artifacts/publish
+      - uses: actions/attest@v4
+        id: provenance
+        with:
+          subject-checksums: artifacts/publish/download/SHA256SUMS
+      - run: ops/publish release "$PROVENANCE"
+        env:
+          PROVENANCE: ${{ steps.provenance.outputs.bundle-path }}
+          GH_REPO: ${{ github.repository }}
+          GH_TOKEN: ${{ github.token }}

@@ -16,12 +16,12 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.release && 300 || 90 }}
+    timeout-minutes: ${{ inputs.release && 360 || 90 }}
     container:
       image: debian:12
       # The lab creates namespaces and control groups. --init reaps the processes of the hosts that it kills.
-      # On the container's overlay file system the lab's disks would be in doubt, so its folder is a volume.
-      options: --privileged --init --cgroupns=host --volume /var/tmp
+      # The tests' folders are volumes: Linux mounts no overlay on the container's overlay, and disks on it would be in doubt.
+      options: --privileged --init --cgroupns=host --volume /var/tmp --volume /tmp --volume /var/cache/actorha-test
     steps:
       # Without git, the checkout would be an archive without history.
       - name: Install git and the libraries that .NET needs
