@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 internal static class DiskRules
 {
     /// <summary>A host records changes that were made to a running VM's disks. It comes before any restart or release.</summary>
-    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    public static Decision? RecordChanges(ClusterState s, View v, Refusals no)
     {
         if (!s.IsPresentBoot(v)) return null;
         foreach (var own in s.Derived.Seen(v))

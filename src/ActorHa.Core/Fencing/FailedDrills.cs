@@ -9,7 +9,7 @@ internal static class FailedDrills
     /// <summary>Another attempt to switch the outlet on is made after this time, by any member.</summary>
     private static readonly TimeSpan PowerOnTakes = TimeSpan.FromSeconds(30);
 
-    /// <summary>The rule. It comes before <see cref="FenceRules.End"/>, which would go on to the next level.</summary>
+    /// <summary>The rule. It comes before <see cref="FenceRules.EndAttempt"/>, which would go on to the next level.</summary>
     public static Decision? End(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in s.EachHost())

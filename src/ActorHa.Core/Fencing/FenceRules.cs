@@ -85,7 +85,7 @@ internal static class FenceRules
     }
 
     /// <summary>Records that the executor has stopped, or that its level has failed.</summary>
-    public static Decision? End(ClusterState s, View v, Refusals no)
+    public static Decision? EndAttempt(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in s.EachHost())
         {
@@ -162,7 +162,7 @@ internal static class FenceRules
     }
 
     /// <summary>Rule 9: commits one executor before its first power-off command. A takeover uses the same entry.</summary>
-    public static Decision? Switch(ClusterState s, View v, Refusals no)
+    public static Decision? AuthorisePowerOff(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in Others(s, v))
         {
@@ -178,7 +178,7 @@ internal static class FenceRules
     }
 
     /// <summary>An executor that makes progress with a slow device keeps its turn. Whoever took over would begin again.</summary>
-    public static Decision? Progress(ClusterState s, View v, Refusals no)
+    public static Decision? RecordProgress(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in Others(s, v))
         {
@@ -195,7 +195,7 @@ internal static class FenceRules
     }
 
     /// <summary>A fence that cannot be proven must not keep the next host from being fenced. That takes four hosts to matter.</summary>
-    public static Decision? Stall(ClusterState s, View v, Refusals no)
+    public static Decision? RecordStall(ClusterState s, View v, Refusals no)
     {
         if (s.Config.Hosts.Count < 4) return null;
         foreach (var (host, h) in Others(s, v))

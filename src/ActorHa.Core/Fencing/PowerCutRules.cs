@@ -20,7 +20,7 @@ internal static class PowerCutRules
     }
 
     /// <summary>The rule: records a later finding that changes whether the power is given back. It comes before the proof.</summary>
-    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    public static Decision? RecordPowerFound(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in s.Derived.Others(v.Self))
         {

@@ -78,7 +78,7 @@ internal static class PowerRules
     }
 
     /// <summary>Records that a power-on was executed, or has failed.</summary>
-    public static Decision? End(ClusterState s, View v, Refusals no)
+    public static Decision? EndPowerOn(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in s.EachHost())
         {
@@ -100,7 +100,7 @@ internal static class PowerRules
     }
 
     /// <summary>Explains why this member's power-on is waiting, or drops it if it will never be executed.</summary>
-    public static Decision? Lapse(ClusterState s, View v, Refusals no)
+    public static Decision? DropPowerOn(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in s.EachHost())
         {
@@ -122,7 +122,7 @@ internal static class PowerRules
         new PowerOnEnded(host, false, why));
 
     /// <summary>The policy that powers a fenced host on once its failover is recorded, unless it has been fenced too often.</summary>
-    public static Decision? Again(ClusterState s, View v, Refusals no)
+    public static Decision? OrderPowerOn(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in s.EachHost())
         {

@@ -7,7 +7,7 @@ internal static class IdentityRules
     private const int MaxPerEntry = 100;
 
     /// <summary>One host records which guest each VM is, and that it was destroyed. Every member raises the alarm.</summary>
-    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    public static Decision? RecordIdentity(ClusterState s, View v, Refusals no)
     {
         foreach (var (vm, state) in s.Derived.Vms)
         {

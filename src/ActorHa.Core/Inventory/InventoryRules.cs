@@ -9,7 +9,7 @@ internal static class InventoryRules
     private const int MaxPerEntry = 100;
 
     /// <summary>The guests that the cluster does not manage. It comes before any report or search, which vouches for it.</summary>
-    public static Decision? Guests(ClusterState s, View v, Refusals no)
+    public static Decision? RecordGuests(ClusterState s, View v, Refusals no)
     {
         if (!s.IsPresentBoot(v) || v.Listed is not { } listed || ReferenceEquals(s.Derived.RecordedListing, listed)) return null;
         var last = s.Host(v.Self).Inventory;
@@ -36,7 +36,7 @@ internal static class InventoryRules
     /// <summary>
     /// The processes of managed VMs that operators start in maintenance, and how they end. It comes after their disks are recorded.
     /// </summary>
-    public static Decision? Processes(ClusterState s, View v, Refusals no)
+    public static Decision? RecordProcesses(ClusterState s, View v, Refusals no)
     {
         if (!s.IsPresentBoot(v) || (s.Maintenance is null && s.Host(v.Self).Inventory is null or { Processes.IsEmpty: true })) return null;
         var known = Current(s, v);

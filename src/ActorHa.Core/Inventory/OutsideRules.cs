@@ -9,7 +9,7 @@ internal static class OutsideRules
     /// <summary>
     /// The source records that a VM has left, and a target that it has arrived. It comes before the end of a process is recorded.
     /// </summary>
-    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    public static Decision? RecordDepartureOrArrival(ClusterState s, View v, Refusals no)
     {
         foreach (var (vm, state) in s.Derived.Vms)
         {
@@ -48,7 +48,7 @@ internal static class OutsideRules
 
     /// <summary>
     /// What a host's first report in a restored journal says of departures. That report ends its ownership of every VM that has no process
-    /// here, so <see cref="Follow"/> would come too late.
+    /// here, so <see cref="RecordDepartureOrArrival"/> would come too late.
     /// </summary>
     public static IEnumerable<Event> AfterRestore(ClusterState s, View v)
     {

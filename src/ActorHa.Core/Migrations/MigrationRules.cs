@@ -20,7 +20,7 @@ internal static class MigrationRules
     }
 
     /// <summary>Without a hook, the target learns of a migration when it finds the process that receives the guest.</summary>
-    public static Decision? Notice(ClusterState s, View v, Refusals no)
+    public static Decision? RecordIncoming(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost) return null;
         foreach (var found in s.Derived.Seen(v))

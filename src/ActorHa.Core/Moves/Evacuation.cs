@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 internal static class Evacuation
 {
     /// <summary>The host orders the next live move, the most important VM first.</summary>
-    public static Decision? Next(ClusterState s, View v, Refusals no)
+    public static Decision? MoveNextVm(ClusterState s, View v, Refusals no)
     {
         if (!s.Host(v.Self).Leaving) return null;
         var waiting = s.Own(v).Where(own => IsPending(s, v, own)).ToList();

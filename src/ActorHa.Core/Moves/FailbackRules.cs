@@ -11,7 +11,7 @@ internal static class FailbackRules
         vms.Where(vm => s.Config.Vms.GetValueOrDefault(vm)?.Failback == true).Select(vm => new VmKeptOnHost(vm, host));
 
     /// <summary>The VM's owner orders the move. Every member raises the alarm when the attempts are used up.</summary>
-    public static Decision? Next(ClusterState s, View v, Refusals no)
+    public static Decision? MoveBack(ClusterState s, View v, Refusals no)
     {
         if (s.Derived.Relations.FailingBack.IsEmpty) return null;
         var later = WhyLater(s, v);
@@ -39,7 +39,7 @@ internal static class FailbackRules
     }
 
     /// <summary>A VM that has worked for its steady time on a host that it once left may be sent there again.</summary>
-    public static Decision? Forget(ClusterState s, View v, Refusals no)
+    public static Decision? ResetAttempts(ClusterState s, View v, Refusals no)
     {
         foreach (var own in s.Own(v))
         {

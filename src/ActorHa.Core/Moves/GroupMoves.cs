@@ -51,7 +51,7 @@ internal static class GroupMoves
     }
 
     /// <summary>The owner of each VM of a group that is being moved sees that move to its end.</summary>
-    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    public static Decision? ContinueOrEnd(ClusterState s, View v, Refusals no)
     {
         if (s.Derived.GroupMoved.Length == 0 || !v.IsHost) return null;
         foreach (var vm in s.Derived.GroupMoved)

@@ -73,7 +73,7 @@ internal static class StandbyRules
     }
 
     /// <summary>The host itself moves the next of its VMs, the most important one first, when no other is on its way.</summary>
-    public static Decision? Empty(ClusterState s, View v, Refusals no)
+    public static Decision? MoveNextVm(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost || v.Stopping) return null;
         if (s.Host(v.Self) is not { IsAvoided: true, Leaving: false } me || me.Boot != v.Boot) return null;

@@ -21,7 +21,7 @@ public static class GiveBackRules
     public static bool HasLeft(ClusterState s, VmName vm) => s.IsObserving || !s.Config.Vms.ContainsKey(vm);
 
     /// <summary>A host records how its hypervisor had the VMs, and which definitions it has written back.</summary>
-    internal static Decision? Follow(ClusterState s, View v, Refusals no)
+    internal static Decision? RecordDefinitions(ClusterState s, View v, Refusals no)
     {
         if (!s.IsPresentBoot(v)) return null;
         List<VmOriginFound>? found = null;

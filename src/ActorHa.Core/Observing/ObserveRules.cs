@@ -9,7 +9,7 @@ internal static class ObserveRules
     private static readonly TimeSpan RestartsWithin = TimeSpan.FromSeconds(30);
 
     /// <summary>A host says which VMs run there, when it knows that of all.</summary>
-    public static Decision? Vms(ClusterState s, View v, Refusals no)
+    public static Decision? RecordVms(ClusterState s, View v, Refusals no)
     {
         if (!s.IsPresentBoot(v) || s.Observation!.IsGivingBack(v.Self)) return null;
         var known = ObservedHost.Of(s, v.Self);
@@ -34,12 +34,12 @@ internal static class ObserveRules
     }
 
     /// <summary>After a restore a host must report before it is admitted. It claims no VM: protection begins with a search.</summary>
-    public static Decision? Restored(ClusterState s, View v, Refusals no) => s.IsPresentBoot(v) && s.Host(v.Self).Reported < s.Restored
+    public static Decision? ReportAfterRestore(ClusterState s, View v, Refusals no) => s.IsPresentBoot(v) && s.Host(v.Self).Reported < s.Restored
         ? Decision.Record("report", $"{v.Self} owns no VM: the cluster only observes", new HostReported(v.Self, s.Host(v.Self).Joined, []))
         : null;
 
     /// <summary>A host that was gone has booted, or is heard again.</summary>
-    public static Decision? Back(ClusterState s, View v, Refusals no)
+    public static Decision? RecordReturn(ClusterState s, View v, Refusals no)
     {
         foreach (var outage in s.Observation!.Outages)
         {
@@ -62,7 +62,7 @@ internal static class ObserveRules
     }
 
     /// <summary>A silence that is clearly longer than any before: two members measure the same one a little differently.</summary>
-    public static Decision? Silence(ClusterState s, View v, Refusals no)
+    public static Decision? RecordSilence(ClusterState s, View v, Refusals no)
     {
         var (o, timers) = (s.Observation!, s.Config.Timers);
         foreach (var silence in v.Silences.Ended)
@@ -88,7 +88,7 @@ internal static class ObserveRules
         s.Host(v.Self).Watchdog is null ? null : WatchdogArming.Arm(s, v, no);
 
     /// <summary>After <c>actorha unprotect</c>, a host says when it has finished.</summary>
-    public static Decision? GiveBack(ClusterState s, View v, Refusals no)
+    public static Decision? RecordGivenBack(ClusterState s, View v, Refusals no)
     {
         var o = s.Observation!;
         if (!s.IsPresentBoot(v) || !o.IsGivingBack(v.Self) || s.Host(v.Self).Watchdog is not null) return null;

@@ -9,7 +9,7 @@ internal static class TrialRules
     private const int RequestsOfAProof = 3;
 
     private static readonly ImmutableArray<Rule> Rules =
-        [FenceRules.WithdrawOwn, FenceRules.WithdrawSeen, UnneededFences.End, FenceRules.Switch, FenceRules.Request];
+        [FenceRules.WithdrawOwn, FenceRules.WithdrawSeen, UnneededFences.End, FenceRules.AuthorisePowerOff, FenceRules.Request];
 
     /// <summary>The next step of a fence that would happen, or an outage in which none would.</summary>
     public static Decision? Step(ClusterState s, View v, Refusals no)

@@ -25,7 +25,7 @@ internal static class OperationRules
     }
 
     /// <summary>The owner adopts what an operation has started, and ends the operation when its task is over.</summary>
-    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    public static Decision? AdoptOrEnd(ClusterState s, View v, Refusals no)
     {
         if (s.Derived.Operated.Length == 0) return null;
         foreach (var vm in s.Derived.Operated) Warn(s, v, vm, no);

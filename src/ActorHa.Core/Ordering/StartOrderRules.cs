@@ -25,7 +25,7 @@ public sealed record VmOrderRestored(VmName Vm) : Event
 internal static class StartOrderRules
 {
     /// <summary>The owner records that a wait has timed out, and any host that the order holds again. All members report it.</summary>
-    internal static Decision? Follow(ClusterState s, View v, Refusals no)
+    internal static Decision? RecordTimeoutOrEnd(ClusterState s, View v, Refusals no)
     {
         foreach (var vm in s.Derived.OutOfOrder)
         {

@@ -7,7 +7,7 @@ namespace ActorHa.Core;
 internal static class AffinityWarnings
 {
     /// <summary>An alarm for each strict rule that is broken, and a note for each preferred one.</summary>
-    public static Decision? Say(ClusterState s, View v, Refusals no)
+    public static Decision? Warn(ClusterState s, View v, Refusals no)
     {
         foreach (var warning in s.Derived.AffinityWarnings) no.Add(warning);
         return null;

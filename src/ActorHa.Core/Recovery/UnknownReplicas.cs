@@ -7,7 +7,7 @@ namespace ActorHa.Core;
 internal static class UnknownReplicas
 {
     /// <summary>A VM that runs has the newest data.</summary>
-    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    public static Decision? ChooseRunningCopy(ClusterState s, View v, Refusals no)
     {
         foreach (var (vm, state, _, _) in s.Own(v))
             if (state is { IsReplicaUnknown: true, Active: true })

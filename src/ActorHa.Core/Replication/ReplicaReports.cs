@@ -7,7 +7,7 @@ internal static class ReplicaReports
     private const int MaxPerEntry = 20;
 
     /// <summary>A host records what has changed.</summary>
-    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    public static Decision? RecordChanges(ClusterState s, View v, Refusals no)
     {
         if (s.Derived.FollowedReplicas.Length == 0 || !s.IsPresentBoot(v) || !s.Host(v.Self).IsLiving) return null;
         var news = s.Derived.FollowedReplicas.Select(vm => News(s, v, vm)).OfType<Decision>().Take(MaxPerEntry).ToList();

@@ -7,7 +7,7 @@ internal static class ReplicaWarnings
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);
 
     /// <summary>Raises the alarms.</summary>
-    public static Decision? Say(ClusterState s, View v, Refusals no)
+    public static Decision? Warn(ClusterState s, View v, Refusals no)
     {
         foreach (var vm in s.Derived.FollowedReplicas)
         {

@@ -14,7 +14,7 @@ internal static class ReplicationRules
     private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(10);
 
     /// <summary>A host records what has become of its step.</summary>
-    public static Decision? End(ClusterState s, View v, Refusals no)
+    public static Decision? EndStep(ClusterState s, View v, Refusals no)
     {
         foreach (var vm in s.Derived.FollowedReplicas)
         {
@@ -27,7 +27,7 @@ internal static class ReplicationRules
     }
 
     /// <summary>A host permits itself the next step.</summary>
-    public static Decision? Begin(ClusterState s, View v, Refusals no)
+    public static Decision? BeginStep(ClusterState s, View v, Refusals no)
     {
         if (s.Derived.FollowedReplicas.Length == 0 || !s.IsPresentBoot(v)) return null;
         if (s.Host(v.Self) is not { IsLiving: true, IsClosed: false } me) return null;

@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 internal static class DataWarnings
 {
     /// <summary>Raises the alarms.</summary>
-    public static Decision? Say(ClusterState real, View v, Refusals no)
+    public static Decision? Warn(ClusterState real, View v, Refusals no)
     {
         var s = Trial.Of(real);
         foreach (var vm in s.Derived.WithCopies)

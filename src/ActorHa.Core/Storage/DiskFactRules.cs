@@ -9,7 +9,7 @@ internal static class DiskFactRules
     /// <summary>
     /// Any member records that a VM has come to another host with its DRBD resources, since that host may be lost at once.
     /// </summary>
-    public static Decision? FollowArrivals(ClusterState s, View v, Refusals no)
+    public static Decision? RecordArrivals(ClusterState s, View v, Refusals no)
     {
         foreach (var vm in s.Derived.WithCopies)
             foreach (var resource in s.Vm(vm).Storage!.Replicas.Names)
@@ -18,7 +18,7 @@ internal static class DiskFactRules
     }
 
     /// <summary>A host records what has changed.</summary>
-    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    public static Decision? RecordChanges(ClusterState s, View v, Refusals no)
     {
         if (!s.IsPresentBoot(v)) return null;
         var news = v.UnmanagedReplicas.Replicas.IsEmpty ? [] : ReplicaNews(s, v.Self, v.UnmanagedReplicas, hasGuest: false);

@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 internal static class FailureWarnings
 {
     /// <summary>Names VMs that no other host would take over, and hosts that several VMs failed on.</summary>
-    public static Decision? Say(ClusterState s, View v, Refusals no)
+    public static Decision? Warn(ClusterState s, View v, Refusals no)
     {
         foreach (var warning in s.Derived.FailureWarnings) no.Add(warning);
         return null;

@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 internal static class FreezeRules
 {
     /// <summary>One host records that their wait is over. From then on they are placed like all others.</summary>
-    public static Decision? Thaw(ClusterState s, View v, Refusals no)
+    public static Decision? EndWait(ClusterState s, View v, Refusals no)
     {
         if (s.Config.Policies.FreezeAtMost is not { } most) return null;
         if (!v.IsHost || !v.Well || v.Stopping) return null;

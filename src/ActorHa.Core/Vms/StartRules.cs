@@ -13,7 +13,7 @@ internal static class StartRules
             var (vm, state, seen, _) = own;
             if (StopReasons.WhyLeave(s, v, own) is not null || state.Phase == VmPhase.Active || !seen.IsGone) continue;
             if (v.Permits(state.Start)) continue;
-            // StartOrderRules.Follow says so, on every member.
+            // StartOrderRules.RecordTimeoutOrEnd says so, on every member.
             if (StartDependencies.WhyWait(s, vm) is not null) continue;
             if (Eligibility.OfStart(s, v, own, under) is { } obstacle)
             {

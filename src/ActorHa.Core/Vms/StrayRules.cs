@@ -5,7 +5,7 @@ internal static class StrayRules
 {
     /// <summary>
     /// Adopts a VM's only copy, even if no hook has asked for its start, because restores and rollbacks remove the hook. It comes before
-    /// <see cref="Stray"/>.
+    /// <see cref="StopStray"/>.
     /// </summary>
     public static Decision? Adopt(ClusterState s, View v, Refusals no)
     {
@@ -30,7 +30,7 @@ internal static class StrayRules
     }
 
     /// <summary>A process runs here without permission: it is recorded, then stopped (docs/cases.md, 44).</summary>
-    public static Decision? Stray(ClusterState s, View v, Refusals no)
+    public static Decision? StopStray(ClusterState s, View v, Refusals no)
     {
         // Until a host has reported after a restore, any of its processes may be legitimate.
         if (!v.IsHost || s.Host(v.Self).Reported < s.Restored) return null;

@@ -36,7 +36,7 @@ internal static class MemberRules
     }
 
     /// <summary>Raises an alarm on every member for a machine that uses another member's name.</summary>
-    public static Decision? Names(ClusterState s, View v, Refusals no)
+    public static Decision? WarnOfSharedName(ClusterState s, View v, Refusals no)
     {
         foreach (var (member, heard) in v.Namesakes)
             if (v.Now - heard < s.Config.Timers.QuorumTimeout)
@@ -50,7 +50,7 @@ internal static class MemberRules
     /// <summary>
     /// Between <c>member add</c> and <c>join</c>, the VMs must fail over as before. A new cluster first waits for its hosts.
     /// </summary>
-    public static Decision? NotJoined(ClusterState s, View v, Refusals no)
+    public static Decision? RecordNotJoined(ClusterState s, View v, Refusals no)
     {
         if (Array.TrueForAll(s.Derived.Configured, h => h.State.Joined > Incarnation.None || h.State.WasNotJoined)) return null;
         if (s.ConfigNumber == 1 && v.Now - v.Started < s.Config.Timers.StartupGrace) return null;
@@ -129,7 +129,7 @@ internal static class MemberRules
     /// Warns that a lost member leaves no fault tolerance (docs/cases.md, 15). A member whose etcd responds still votes. Its missing
     /// heartbeats are reported only if they stay away, or a bad network would raise the alarm constantly.
     /// </summary>
-    public static Decision? Tolerance(ClusterState s, View v, Refusals no)
+    public static Decision? WarnOfNoTolerance(ClusterState s, View v, Refusals no)
     {
         foreach (var witness in s.Derived.Witnesses)
         {
@@ -172,7 +172,7 @@ internal static class MemberRules
     /// Resets the fence count of a host that was healthy for a whole window, which ends a quarantine without an operator. It does not
     /// require admission, which a quarantined host cannot get.
     /// </summary>
-    public static Decision? Forget(ClusterState s, View v, Refusals no)
+    public static Decision? ResetFenceCount(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost || s.Host(v.Self) is not { Fences: > 0, IsLiving: true, IsClosed: false } me || me.Boot != v.Boot || !v.Well)
             return null;

@@ -146,5 +146,5 @@ public sealed class WatchdogPermissionTests
 
     private static Decision? EndOfDispute(Case c) => WatchdogDisputes.End(c.State, c.View, new());
 
-    private static Decision? Expired(Case c) => WatchdogRules.Expired(c.State, c.View, new());
+    private static Decision? Expired(Case c) => WatchdogRules.ProveReset(c.State, c.View, new());
 }

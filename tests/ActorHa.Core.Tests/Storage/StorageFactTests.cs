@@ -159,7 +159,7 @@ public sealed class StorageFactTests
     {
         var c = Case.TheSite().As(A).And(new VmWaiting(Mail, "its copy may be old"));
         var view = c.View with { Storage = c.View.Storage.SetItem(Mail, new() { Replicas = [new("r0")] }) };
-        var recorded = Assert.IsType<VmStorageRecorded>(Assert.Single(DiskFactRules.Follow(c.State, view, new())!.Events));
+        var recorded = Assert.IsType<VmStorageRecorded>(Assert.Single(DiskFactRules.RecordChanges(c.State, view, new())!.Events));
         Assert.True(recorded.Storage!.Replicas.Has("r0"));
     }
 }

@@ -61,7 +61,7 @@ internal static class WatchdogDrillRules
     }
 
     /// <summary>Comes before the arming, so that no VM starts under a timer that only seems to be drilled.</summary>
-    public static Decision? Void(ClusterState s, View v, Refusals no)
+    public static Decision? InvalidateDrill(ClusterState s, View v, Refusals no)
     {
         if (s.Host(v.Self).WatchdogDrilled is not { Timer: var timer } || v.Watchdog.Condition != WatchdogCondition.Live) return null;
         if (v.Watchdog.Identity == timer.Identity) return null;

@@ -9,7 +9,7 @@ internal static class WatchdogRules
     /// Records the proof that another host's watchdog has reset it. The wait is measured on a host's clock, never on a witness's, which may
     /// be a VM that was paused.
     /// </summary>
-    public static Decision? Expired(ClusterState s, View v, Refusals no)
+    public static Decision? ProveReset(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost) return null;
         foreach (var (host, _) in s.Derived.Others(v.Self))
