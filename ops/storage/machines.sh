@@ -9,7 +9,7 @@ declare -A number=([applejack]=11 [rainbowdash]=12 [witness]=13 [storage]=14)
 # make_image: one root for all machines, as a folder for the witness and as a disk for the others. It is made again when this file changes.
 make_image() {
   local root=$image/root stamp
-  stamp=$(cat "${BASH_SOURCE[0]}" "$repository/ops/guest-small.s" | sha256sum)
+  stamp=$(cat "${BASH_SOURCE[0]}" "$repository/ops/guest/small.s" | sha256sum)
   [ "$(cat "$image/stamp" 2>/dev/null)" != "$stamp" ] || return 0
   rm -rf --one-file-system "$image"
   mkdir -p "$image"

@@ -6,7 +6,7 @@ namespace ActorHa.Lab.Referee;
 
 /// <summary>
 /// Looks at a guest's raw disk every 100 ms and notes which epoch's area has changed (one 512-byte block
-/// <c>vm host epoch counter</c> per 4096 bytes, see <c>ops/guest-init</c>).
+/// <c>vm host epoch counter</c> per 4096 bytes, see <c>ops/guest/init</c>).
 /// </summary>
 public sealed class DiskSampler : IAsyncDisposable
 {

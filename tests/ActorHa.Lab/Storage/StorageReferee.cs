@@ -6,7 +6,7 @@ namespace ActorHa.Lab;
 
 /// <summary>
 /// Hears the serial lines of the storage lab's guests, and judges their disks by them. A guest writes each odd line to the block of its
-/// epoch, and prints the next line only when that write has completed (ops/guest-small.s).
+/// epoch, and prints the next line only when that write has completed (ops/guest/small.s).
 /// </summary>
 public sealed class StorageReferee : IDisposable
 {

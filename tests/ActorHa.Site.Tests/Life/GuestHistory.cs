@@ -3,7 +3,7 @@ using ActorHa.Lab.Referee;
 
 namespace ActorHa.Site.Tests;
 
-/// <summary>What happened to a guest in a span of time, by its own serial lines (<c>ah.resume</c> in ops/guest-small.s).</summary>
+/// <summary>What happened to a guest in a span of time, by its own serial lines (<c>ah.resume</c> in ops/guest/small.s).</summary>
 /// <param name="Down">The longest time between two lines.</param>
 /// <param name="Restarts">How often it booted.</param>
 /// <param name="LostWrites">The completed writes that a later boot did not find on the disk.</param>

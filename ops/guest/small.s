@@ -1,4 +1,4 @@
-# The small guest: does what ops/guest-init does, without an operating system, and is up within half a second.
+# The small guest: does what ops/guest/init does, without an operating system, and is up within half a second.
 #   serial line:  "vm host epoch counter", 18 times a second; with ah.slow a quarter as often
 #   disk:         every other line, in one 512-byte block at (epoch * 4096) modulo the disk's size
 # Names come from the kernel's command line: ah.vm= ah.host= ah.epoch=. The power button ends it, unless acpi=off stands there.
