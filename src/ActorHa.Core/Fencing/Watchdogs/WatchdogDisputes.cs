@@ -3,7 +3,7 @@ namespace ActorHa.Core;
 /// <summary>Ends a dispute that lets a host feed its watchdog. The wait for its reset begins anew with that challenge.</summary>
 internal static class WatchdogDisputes
 {
-    /// <summary>The rule. Unlike <see cref="FenceRules.AuthorisePowerOff"/>, it needs no fence device, and does not wait for an executor.</summary>
+    /// <summary>Unlike <see cref="FenceRules.AuthorisePowerOff"/>, it needs no fence device, and does not wait for an executor.</summary>
     public static Decision? End(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost || !s.Host(v.Self).IsFit) return null;
