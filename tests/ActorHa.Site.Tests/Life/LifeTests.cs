@@ -102,6 +102,7 @@ public abstract class LifeTests(ITestOutputHelper output, string pageName) : Ref
 }
 
 [Trait("Length", "Long")]
+[Trait("Part", "life-servers")]
 public sealed class ServersLifeTests(ITestOutputHelper output) : LifeTests(output, LibvirtServers.Page)
 {
     private protected override ReferenceSite Reference => new LibvirtServers(Machines);
@@ -111,6 +112,7 @@ public sealed class ServersLifeTests(ITestOutputHelper output) : LifeTests(outpu
 }
 
 [Trait("Length", "Long")]
+[Trait("Part", "life-small-pcs")]
 public sealed class SmallPcsLifeTests(ITestOutputHelper output) : LifeTests(output, SmallPcs.Page)
 {
     private protected override ReferenceSite Reference => new SmallPcs(Machines);
@@ -120,6 +122,7 @@ public sealed class SmallPcsLifeTests(ITestOutputHelper output) : LifeTests(outp
 }
 
 [Trait("Length", "Long")]
+[Trait("Part", "life-chassis")]
 public sealed class ChassisLifeTests(ITestOutputHelper output) : LifeTests(output, ImportedChassis.Page)
 {
     private protected override ReferenceSite Reference => new ImportedChassis(Machines);

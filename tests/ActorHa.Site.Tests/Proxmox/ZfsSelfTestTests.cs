@@ -32,6 +32,7 @@ public sealed class SparseZfsSite : ZfsSite
 
 /// <summary><c>actorha selftest</c> on real ZFS, typed on applejack.</summary>
 [Trait("Length", "Long")]
+[Trait("Part", "storage-zfs")]
 public sealed class ZfsSelfTestTests(SparseZfsSite site, ITestOutputHelper output) : SiteTests<SparseZfsSite>(site, output)
 {
     private const string A = "applejack", B = "rainbowdash", Disk = "vm-999999000-disk-0";

@@ -10,6 +10,7 @@ namespace ActorHa.Site.Tests;
 
 /// <summary>Failovers and moves of a VM on real ZFS. Its guest's counter, on the serial line and on the disk, shows what is lost.</summary>
 [Trait("Length", "Long")]
+[Trait("Part", "storage-zfs")]
 public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests<ZfsSite>(site, output)
 {
     private const string A = "applejack", B = "rainbowdash";
@@ -291,6 +292,7 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
 
 /// <summary>Two guests in one pool on real ZFS.</summary>
 [Trait("Length", "Long")]
+[Trait("Part", "storage-zfs")]
 public sealed class ZfsRoomTests(ZfsSiteOfTwo site, ITestOutputHelper output) : SiteTests<ZfsSiteOfTwo>(site, output)
 {
     private const string A = "applejack", B = "rainbowdash";

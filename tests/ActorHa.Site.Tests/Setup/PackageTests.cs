@@ -9,6 +9,8 @@ namespace ActorHa.Site.Tests;
 
 /// <summary>Three clean Debian systems under systemd, with only QEMU added, and the real package.</summary>
 [Trait("Length", "Long")]
+[Trait("Part", "package-12")]
+[Trait("Part", "package-13")]
 public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private static readonly TimeSpan Generous = TimeSpan.FromMinutes(3);
@@ -134,6 +136,7 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [PackageFact]
+    [Trait("Part", "upgrade")]
     public async Task A_cluster_of_the_last_release_is_upgraded_from_the_repository_under_running_VMs_and_still_fails_over()
     {
         await SetUpOlderClusterAsync("ACTORHA_LAST_PACKAGE");

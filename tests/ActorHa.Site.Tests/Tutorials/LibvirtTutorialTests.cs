@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace ActorHa.Site.Tests;
 
 [Trait("Length", "Long")]
+[Trait("Part", "tutorials")]
 public sealed class LibvirtTutorialTests(ITestOutputHelper output) : ReferenceSiteTests(output, LibvirtServers.Page)
 {
     private protected override ReferenceSite Reference => new LibvirtServers(Machines);

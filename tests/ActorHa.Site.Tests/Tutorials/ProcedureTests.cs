@@ -10,6 +10,7 @@ namespace ActorHa.Site.Tests;
 /// watchdogs and the direct cable, so that a pulled cord needs a person.
 /// </summary>
 [Trait("Length", "Long")]
+[Trait("Part", "tutorials")]
 public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure(output, LibvirtServers.Page)
 {
     private const string Installation = "Install the packages";

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace ActorHa.Site.Tests;
 
 [Trait("Length", "Long")]
+[Trait("Part", "tutorials")]
 public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : RecoveryProcedure(output, ProxmoxServers.Page)
 {
     private protected override ReferenceSite Reference => Servers;

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace ActorHa.Site.Tests;
 
 [Trait("Length", "Long")]
+[Trait("Part", "tutorials")]
 public sealed class SmallPcTutorialTests(ITestOutputHelper output) : ReferenceSiteTests(output, SmallPcs.Page)
 {
     private protected override ReferenceSite Reference => new SmallPcs(Machines);

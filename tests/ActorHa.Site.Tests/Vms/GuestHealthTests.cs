@@ -38,6 +38,7 @@ public sealed class LibvirtGuestHealthTests(LibvirtServiceSite site, ITestOutput
 
 /// <summary>Faults of a real Linux guest and of its disk. Each test prints the time until the guest answers again.</summary>
 [Trait("Length", "Long")]
+[Trait("Part", "health")]
 public abstract class GuestHealthTests<TSite>(TSite site, ITestOutputHelper output) : SiteTests<TSite>(site, output)
     where TSite : ServiceSite
 {

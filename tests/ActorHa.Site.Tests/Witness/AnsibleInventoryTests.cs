@@ -4,6 +4,7 @@ namespace ActorHa.Site.Tests;
 
 /// <summary>What the role makes of an inventory as people write it. Ansible runs on this machine only, and contacts no member.</summary>
 [Trait("Length", "Long")]
+[Trait("Part", "witness")]
 public sealed class AnsibleInventoryTests : IDisposable
 {
     private const string Program = "ansible-playbook";

@@ -10,6 +10,7 @@ namespace ActorHa.Site.Tests;
 
 /// <summary>Two Debian 12 hosts with the package and IPMI, and the witness's image in podman, without root or capabilities.</summary>
 [Trait("Length", "Long")]
+[Trait("Part", "witness")]
 public sealed class ContainerWitnessTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string First = "applejack", Second = "rainbowdash";

@@ -20,6 +20,7 @@ public sealed class DistantWitnessSite : SiteUnderTest
 }
 
 [Trait("Length", "Long")]
+[Trait("Part", "witness")]
 public sealed class DistantWitnessTests(DistantWitnessSite site, ITestOutputHelper output) : SiteTests<DistantWitnessSite>(site, output)
 {
     private static readonly string[] Hosts = ["applejack", "rainbowdash"];
