@@ -6,9 +6,8 @@ const string Usage = """
            ActorHa.Mutants REPOSITORY write FOLDER NAME…  the mutated files, as FOLDER/NAME; says which file each replaces
            ActorHa.Mutants REPOSITORY rules               a digest for each member of the core that holds a rule of the protocol's model
            ActorHa.Mutants REPOSITORY guard               marks in this copy what Stryker cannot mutate
-           ActorHa.Mutants REPOSITORY folders             the safety folders, which have a Stryker score
            ActorHa.Mutants REPOSITORY survivors FILE      lists the survivors in Stryker's report
-           ActorHa.Mutants REPOSITORY report|raise FILE FOLDER…   compares that report with the scores; raise records higher ones
+           ActorHa.Mutants REPOSITORY report FILE         prints each folder's score in that report
     """;
 
 switch (args)
@@ -22,13 +21,9 @@ switch (args)
     case [var copy, "guard"]:
         StrykerGuards.Mark(copy);
         return 0;
-    case [var repository, "folders"]:
-        foreach (var folder in new StrykerScores(repository).Read().Keys) Console.WriteLine(folder);
-        return 0;
-    case [var repository, "report" or "raise", var report, .. var folders]:
-        return new StrykerReport(repository, report, Console.Out).Judge(folders, raise: args[1] == "raise");
-    case [var repository, "survivors", var report]:
-        foreach (var survivor in new StrykerReport(repository, report, Console.Out).Survivors) Console.WriteLine(survivor);
+    case [_, "report", var report]: return new StrykerReport(report, Console.Out).Print();
+    case [_, "survivors", var report]:
+        foreach (var survivor in new StrykerReport(report, Console.Out).Survivors) Console.WriteLine(survivor);
         return 0;
     default:
         Console.Error.WriteLine(Usage);
