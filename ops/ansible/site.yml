@@ -1,4 +1,4 @@
-# ansible-playbook -i inventory.yml site.yml; see docs/unattended.md.
+# ansible-playbook -i inventory.yml site.yml; see docs/install.md.
 - name: Set up an ActorHa cluster
   hosts: actorha_hosts:actorha_witness
   become: true

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus; see docs/dashboard.md. Scrape every member in one job called actorha. Each member reports on the whole
+# Alert rules for Prometheus; see docs/monitoring.md. Scrape every member in one job called actorha. Each member reports on the whole
 # cluster, and one without quorum may report old facts, so the rules count only members that have it.
 groups:
   - name: actorha

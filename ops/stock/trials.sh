@@ -70,7 +70,7 @@ make_package() {
 # offer_update HOST: with the manual's update command.
 offer_update() {
   tar -C "$lab" -c apt | run_on "$1" tar -C /srv -xm
-  grep -m 1 'member.update-command =' "$repository/docs/update.md" | run_on "$1" 'cat >>/etc/actorha/actorha.conf'
+  grep -m 1 'member.update-command =' "$repository/docs/operate.md" | run_on "$1" 'cat >>/etc/actorha/actorha.conf'
   on "$1" 'echo "deb [trusted=yes] file:/srv/apt ./" >/etc/apt/sources.list
     dpkg -i /srv/apt/lab-tool_1_all.deb
     echo edited >/etc/lab-tool.conf

@@ -1,14 +1,15 @@
 using System.Text.RegularExpressions;
 using ActorHa.Cli.Tests.Pages;
+using ActorHa.Cli.Views;
 
 namespace ActorHa.Cli.Tests;
 
 /// <summary>The pages of alarms in a terminal.</summary>
 public sealed partial class AlarmTests
 {
-    /// <summary>All pages but the first, by their names.</summary>
+    /// <summary>The pages that the command prints, by their names.</summary>
     private static readonly Dictionary<string, Page> Pages = Page.All
-        .Where(p => p.Path.StartsWith("docs/alarms/", StringComparison.Ordinal))
+        .Where(p => p.Path.StartsWith("docs/alarms/", StringComparison.Ordinal) || p.Path == "docs/recover.md")
         .ToDictionary(p => Path.GetFileNameWithoutExtension(p.Path));
 
     [Fact]
@@ -17,7 +18,7 @@ public sealed partial class AlarmTests
         var (code, text, error) = await new Run().Of(["alarm", "disk-full"]);
         Assert.Equal((ExitCodes.Ok, ""), (code, error));
         Assert.StartsWith("""
-            disk-full
+            disk-full: a member's disk is nearly full
 
             Guests keep running, and still fail over while there is room.
 
@@ -55,7 +56,22 @@ public sealed partial class AlarmTests
         var (code, text, _) = await new Run().Of(["alarm"]);
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains("\nWhat to look at first\n", text, StringComparison.Ordinal);
-        Assert.Matches(@"\nnot-quorate +this member's writes are not accepted: it decides nothing\s", text);
+        Assert.Matches(@"might not decide a failover:\s+not-quorate,", text);
+    }
+
+    [Theory]
+    [InlineData("[the last host](../recover.md#the-last-host)", "the last host (actorha alarm recover)")]
+    [InlineData("[confirm it](../recover.md#confirm-a-fence)", "confirm it (actorha alarm recover, section \"confirm a fence\")")]
+    [InlineData("[drill it](../fencing.md#drills)", "drill it (/usr/share/doc/actorha/docs/fencing.md, section \"drills\")")]
+    [InlineData("[watchdog](../watchdog.md)", "watchdog (/usr/share/doc/actorha/docs/watchdog.md)")]
+    [InlineData("[watchdog](watchdog.md)", "watchdog")]
+    [InlineData("[the guide](README.md)", "the guide (actorha alarm)")]
+    [InlineData("[a key](../../hocon/reference.conf)", "a key (/usr/share/doc/actorha/hocon/reference.conf)")]
+    [InlineData("[etcd](https://etcd.io/docs/)", "etcd (https://etcd.io/docs/)")]
+    public void A_link_says_how_to_open_its_target(string markdown, string printed)
+    {
+        var paragraph = (Markdig.Syntax.LeafBlock)Markdig.Markdown.Parse(markdown)[0];
+        Assert.Equal(printed, MarkdownText.Of(paragraph.Inline, "docs/alarms/brake.md").Replace(MarkdownText.Joined, ' '));
     }
 
     [Theory]

@@ -3,7 +3,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>The life cycles of a VM and of a fence request, state by state (docs/architecture.md).</summary>
+/// <summary>The life cycles of a VM and of a fence request, state by state (docs/internals/architecture.md).</summary>
 public sealed class PhaseTests
 {
     [Fact]

@@ -25,7 +25,7 @@ public sealed class ExemptionTests
     [Fact]
     public void Each_exemption_links_to_the_section_that_states_its_limit_and_the_manual_has_no_others()
     {
-        const string page = "docs/safety.md";
+        const string page = "tests/ActorHa.Simulation/README.md";
         var (section, stated) = ("", new List<string>());
         foreach (var line in File.ReadLines(Path.Combine(MutantFileTests.Root(), page)))
         {
@@ -45,7 +45,7 @@ public sealed class ExemptionTests
         totals.Add(run);
         using var printed = new StringWriter();
         totals.Print(printed);
-        Assert.Matches("StartedPastTheHook +1 +1 +docs/safety.md#what-people-do", printed.ToString());
+        Assert.Matches("StartedPastTheHook +1 +1 +tests/ActorHa.Simulation/README.md#what-people-do", printed.ToString());
         Assert.Matches("LostEntries +0 +0 ", printed.ToString());
     }
 

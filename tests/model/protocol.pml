@@ -1,5 +1,5 @@
 /* The protocol of ActorHa, for SPIN 6.5 (Debian packages spin and gcc). Run by ops/model; the rules by name, their places
- * in the code and their tests: docs/safety.md; files and bounds: README.md beside this file.
+ * in the code and their tests: docs/internals/safety.md; files and bounds: README.md beside this file.
  *
  *   spin -a protocol.pml && gcc -O1 -DSAFETY -DHC4 -o pan pan.c && ./pan -m100000 -w24
  *   a rule removed:   spin -DPROOF=0 -a protocol.pml …          (every rule is a switch of rules.pml)
@@ -22,7 +22,7 @@
  *
  * What it does not cover. More than one VM, two hosts, one orphan append per member; the bounds of rules.pml. Placement,
  * policies, quarantine, maintenance, operators, levels of fencing, a person's confirmation (reasoned in
- * docs/decisions and tested in the code). Appends are assumed linearizable. Time is here only as "set-lifetime has passed":
+ * docs/internals/decisions and tested in the code). Appends are assumed linearizable. Time is here only as "set-lifetime has passed":
  * the arithmetic behind it is in set-lifetime.pml, that of the watchdog in watchdog.pml, the hand-over of a migrating VM in
  * migration.pml. What people do to VMs and their disks is in search.pml and disks.pml.
  * The restored snapshot is the first state of the run. Liveness is "no dead end", not "in time".

@@ -1,4 +1,4 @@
-/* Who may feed an armed watchdog, in ticks (docs/fencing.md). watchdog.pml shows that A is reset in time once its permission has ended.
+/* Who may feed an armed watchdog, in ticks (docs/watchdog.md). watchdog.pml shows that A is reset in time once its permission has ended.
  * This model shows that the permission has ended, for good, when another host has waited feed-for and records its proof.
  * A has a permission from a write of its own, from a heartbeat that the other hosts have echoed, or from its previous agent. Every host
  * reads the journal late, and every message may be held up. A disputes a request, the others challenge it again, A arms with a shorter

@@ -1,4 +1,4 @@
-/* The watchdog as proof, in ticks (docs/fencing.md). A runs guests whether or not it is armed. While it is armed, it feeds its timer only
+/* The watchdog as proof, in ticks (docs/watchdog.md). A runs guests whether or not it is armed. While it is armed, it feeds its timer only
  * if less than FEED_FOR has passed since the start of its last committed write on a state without a request against it. The timer resets A
  * TIMER ticks after it was last fed, if the chip works. A may be paused between looking and feeding. When its agent dies, the kernel feeds
  * once more, unless the device stays open. A arms and disarms by entries, which cannot follow the request. The asker waits for the time

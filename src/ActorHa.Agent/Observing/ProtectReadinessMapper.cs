@@ -40,7 +40,7 @@ public static class ProtectReadinessMapper
         List<string> names = [.. Foresight.WithoutRoom(Trial.Of(s), v, host).Select(vm => vm.Value)];
         if (names.Count == 0) return null;
         return $"if {host} failed, no other host would have memory for {UnprotectedGuests.List(names)}: "
-            + "see actorha forecast, and docs/placement.md for how memory is counted";
+            + "see actorha forecast, and docs/guests.md for how memory is counted";
     }
 
     private static bool IsSilent(SiteDto site, MemberName host) => !site.Members.Any(m => m.Name == host.Value && m.Word is not null);

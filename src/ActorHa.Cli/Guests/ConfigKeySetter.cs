@@ -42,9 +42,12 @@ internal static class ConfigKeySetter
     /// <param name="current">The configuration.</param>
     /// <param name="settings">As they were typed.</param>
     /// <param name="set">Sets a key of a text to a value, or removes it.</param>
-    public static async Task<int> ApplyAsync(CurrentConfig current, string[] settings, Func<string, string, string?, string> set)
+    public static async Task<int> ApplyAsync(CurrentConfig current, string[] settings, Func<string, string, string?, string> set) =>
+        ExitCodes.Of(await current.ReplaceAsync(With(current.Text, settings, set)));
+
+    /// <summary>A configuration's text after each KEY=VALUE.</summary>
+    public static string With(string text, string[] settings, Func<string, string, string?, string> set)
     {
-        var text = current.Text;
         foreach (var setting in settings)
         {
             if (setting.Split('=', 2, StringSplitOptions.TrimEntries) is not [[_, ..] key, var value])
@@ -58,7 +61,7 @@ internal static class ConfigKeySetter
                 throw new BadRequestException(Terminal.Plain($"{key}: found {e.Errors[0].Found}, expected {e.Errors[0].Expected}"));
             }
         }
-        return ExitCodes.Of(await current.ReplaceAsync(text));
+        return text;
     }
 
     /// <summary>A value in brackets, braces or quotes is HOCON. Any other is taken as it is.</summary>

@@ -36,7 +36,7 @@ internal static partial class InitNotifyQuestion
     /// <summary>The plan's sentence about notifications.</summary>
     public static string Describe(ClusterConfig config, bool isProxmox)
     {
-        if (config.Notify.IsEmpty) return "Nobody is told of alarms and failovers until you set cluster.notify (docs/notifications.md).";
+        if (config.Notify.IsEmpty) return "Nobody is told of alarms and failovers until you set cluster.notify (docs/monitoring.md).";
         var targets = config.Notify.Select(channel => channel.Value.By switch
         {
             NotifyConfig.LocalMail => isProxmox ? "Proxmox VE's notification targets" : "root on a host",

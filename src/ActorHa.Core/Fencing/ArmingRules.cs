@@ -62,7 +62,7 @@ internal static class ArmingRules
         if (check is { Wrong: false } && awaitsHost) return WhyNoHostArms(v, check);
         if (check is { Ready: false }) return check.Detail;
 
-        // Even if the device works, the host could sleep, or its plug may not be verified (docs/cases.md, 54).
+        // Even if the device works, the host could sleep, or its plug may not be verified (CASES.md, 54).
         return configured.Unarmed.Length > 0 ? configured.Unarmed : null;
     }
 

@@ -6,7 +6,7 @@ namespace ActorHa.Core;
 public static class ConfirmCommand
 {
     /// <summary>
-    /// An operator's confirmation is refused within this time of a sign of life (docs/safety.md, "What counts as proof").
+    /// An operator's confirmation is refused within this time of a sign of life (docs/internals/safety.md, "What counts as proof").
     /// </summary>
     public static readonly TimeSpan ConfirmSilence = TimeSpan.FromSeconds(60);
 
@@ -21,7 +21,7 @@ public static class ConfirmCommand
         return isLost && s.Config.Vms.Keys.Any(vm => SilentHostNeed.HasOnlyData(s, vm, host));
     }
 
-    /// <summary>An operator's confirmation counts as proof (docs/safety.md), so it is refused while any evidence contradicts it.</summary>
+    /// <summary>An operator's confirmation counts as proof, so it is refused while any evidence contradicts it.</summary>
     internal static Decision Confirm(ClusterState s, View v, ConfirmFence c)
     {
         if (!s.Config.Hosts.ContainsKey(c.Host)) return Decision.Refused($"there is no host {c.Host}");

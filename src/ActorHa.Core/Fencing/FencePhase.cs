@@ -1,6 +1,6 @@
 namespace ActorHa.Core;
 
-/// <summary>The phase of a fence request (docs/architecture.md, "Life of a fence request").</summary>
+/// <summary>The phase of a fence request (docs/internals/architecture.md, "Life of a fence request").</summary>
 public enum FencePhase
 {
     /// <summary>

@@ -7,8 +7,8 @@ internal static class PowerRules
     public const string NoDevices = "only hosts use the fence devices (witness-fences = no)";
 
     /// <summary>
-    /// After this time without quorum, a host that ActorHa powered off may be powered on (docs/safety.md, "Further safeguards"). A
-    /// power-off always needs quorum.
+    /// After this time without quorum, a host that ActorHa powered off may be powered on (docs/internals/safety.md, "Further safeguards").
+    /// A power-off always needs quorum.
     /// </summary>
     public static readonly TimeSpan WithoutQuorumAfter = TimeSpan.FromSeconds(60);
 

@@ -40,7 +40,7 @@ public sealed record StandbyModeSet(MemberName Host, bool IsLive) : Event
     }
 }
 
-/// <summary>Empties a host that is in standby or isolated, one VM after the other, with ordinary moves (docs/cases.md, 48).</summary>
+/// <summary>Empties a host that is in standby or isolated, one VM after the other, with ordinary moves (CASES.md, 48).</summary>
 internal static class StandbyRules
 {
     /// <summary>Decides <c>actorha standby</c>.</summary>

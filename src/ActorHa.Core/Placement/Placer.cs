@@ -14,7 +14,7 @@ public static class Placer
     /// <param name="usable">Hosts that may get VMs now (eligible, heard, not being shut down).</param>
     public static ImmutableArray<Placed> Place(ClusterState s, IReadOnlySet<MemberName> usable) => s.Derived.Plan(usable).Placed;
 
-    /// <summary>Preemptible VMs that must make room, each with the VM that needs it more (docs/cases.md, 42).</summary>
+    /// <summary>Preemptible VMs that must make room, each with the VM that needs it more (CASES.md, 42).</summary>
     /// <param name="s">Committed state.</param>
     /// <param name="usable">Hosts that may get VMs now.</param>
     public static ImmutableSortedDictionary<VmName, VmName> Displaced(ClusterState s, IReadOnlySet<MemberName> usable) =>

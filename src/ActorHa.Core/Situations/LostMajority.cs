@@ -33,7 +33,7 @@ public static class LostMajority
     /// <summary>Whether a host's fence device reports it as on.</summary>
     public static bool HasPower(View v, MemberName host) => v.Peer(host) is { Power: Power.On, IsPowerOld: false };
 
-    /// <summary>A host that ActorHa has powered off, and that may be the missing vote (docs/cases.md, 16).</summary>
+    /// <summary>A host that ActorHa has powered off, and that may be the missing vote (CASES.md, 16).</summary>
     public static MemberName? SwitchedOffHost(ClusterState s) =>
         s.Hosts.Where(host => host.Value.SwitchedOff is not null).Select(host => (MemberName?)host.Key).FirstOrDefault();
 

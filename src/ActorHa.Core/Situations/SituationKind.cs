@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace ActorHa.Core;
 
-/// <summary>The causes that a headline can name. Where several hold, the first one is shown (docs/outages.md has the table).</summary>
+/// <summary>The causes that a headline can name. Where several hold, the first one is shown (docs/monitoring.md has the table).</summary>
 public enum SituationKind
 {
     /// <summary>The cluster has gone on without this machine.</summary>

@@ -29,7 +29,7 @@ internal static class StrayRules
         return null;
     }
 
-    /// <summary>A process runs here without permission: it is recorded, then stopped (docs/cases.md, 44).</summary>
+    /// <summary>A process runs here without permission: it is recorded, then stopped (CASES.md, 44).</summary>
     public static Decision? StopStray(ClusterState s, View v, Refusals no)
     {
         // Until a host has reported after a restore, any of its processes may be legitimate.

@@ -1,6 +1,6 @@
 namespace ActorHa.Core;
 
-/// <summary>The phase of a VM (docs/architecture.md, "Life of a VM").</summary>
+/// <summary>The phase of a VM (docs/internals/architecture.md, "Life of a VM").</summary>
 public enum VmPhase
 {
     /// <summary>It should run, but lacks a host, memory, or the proof that its last host is off.</summary>

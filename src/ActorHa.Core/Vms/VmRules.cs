@@ -50,7 +50,7 @@ internal static class VmRules
     }
 
     /// <summary>
-    /// Every member names a VM that its host cannot release. It may still write, so it stays owned there (docs/cases.md, 41).
+    /// Every member names a VM that its host cannot release. It may still write, so it stays owned there (CASES.md, 41).
     /// </summary>
     public static Decision? WarnOfStuck(ClusterState s, View v, Refusals no)
     {

@@ -9,7 +9,7 @@ public sealed record VmState
     /// <summary>Nothing was decided about it yet: wanted, nowhere.</summary>
     public static readonly VmState New = new();
 
-    /// <summary>Whether it should run. An operator's stop outlasts a host failure (docs/cases.md, 46).</summary>
+    /// <summary>Whether it should run. An operator's stop outlasts a host failure (CASES.md, 46).</summary>
     public bool Wanted { get; init; } = true;
 
     /// <summary>Who may run it.</summary>

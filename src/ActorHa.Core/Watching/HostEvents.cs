@@ -74,7 +74,7 @@ public sealed record AgentStopAnnounced(MemberName Member, TimeSpan Within) : Ev
         : s;
 }
 
-/// <summary>The host is being shut down in an orderly way: its VMs leave it, it gets none (docs/cases.md, 8).</summary>
+/// <summary>The host is being shut down in an orderly way: its VMs leave it, it gets none (CASES.md, 8).</summary>
 public sealed record HostLeaving(MemberName Host, Incarnation Incarnation) : Event
 {
     /// <inheritdoc/>

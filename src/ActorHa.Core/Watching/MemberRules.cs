@@ -126,7 +126,7 @@ internal static class MemberRules
     };
 
     /// <summary>
-    /// Warns that a lost member leaves no fault tolerance (docs/cases.md, 15). A member whose etcd responds still votes. Its missing
+    /// Warns that a lost member leaves no fault tolerance (CASES.md, 15). A member whose etcd responds still votes. Its missing
     /// heartbeats are reported only if they stay away, or a bad network would raise the alarm constantly.
     /// </summary>
     public static Decision? WarnOfNoTolerance(ClusterState s, View v, Refusals no)

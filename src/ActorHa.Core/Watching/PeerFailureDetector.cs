@@ -214,7 +214,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         };
     }
 
-    /// <summary>The table of verdicts (docs/architecture.md).</summary>
+    /// <summary>The table of verdicts (docs/internals/architecture.md).</summary>
     /// <param name="silence">Time since its last sign of life.</param>
     /// <param name="asked">Whether it was probed since.</param>
     /// <param name="answers">Whether it has responded since.</param>

@@ -136,7 +136,7 @@ public static class ClusterChecks
                     host.Name,
                     IsSerious: false,
                     "its BMC loses power with it, so after a pulled cord its VMs wait for actorha fence confirm",
-                    $"add a PDU to its fencing, or set cluster.hosts.{host.Name}.watchdog (docs/fencing.md)");
+                    $"add a PDU to its fencing, or set cluster.hosts.{host.Name}.watchdog (docs/watchdog.md)");
         }
     }
 

@@ -31,41 +31,6 @@ public sealed partial class NamesInPagesTests
     }
 
     [Fact]
-    public async Task The_quick_profile_is_a_configuration()
-    {
-        var page = Page.Manual.Single(p => p.Path == "docs/performance.md");
-        var profile = page.Blocks.Single(b => b.StartsWith("cluster.timers", StringComparison.Ordinal));
-        var site = await File.ReadAllTextAsync(Path.Combine(Page.Root, "hocon/two-hosts-and-a-witness.conf"));
-        var file = Path.GetTempFileName();
-        try
-        {
-            await File.WriteAllTextAsync(file, site + profile);
-            Assert.Equal(ExitCodes.Ok, (await new Run().Of(["config", "check", file])).Code);
-        }
-        finally
-        {
-            File.Delete(file);
-        }
-    }
-
-    [Fact]
-    public async Task The_example_for_Proxmox_and_IPMI_is_a_configuration()
-    {
-        var page = Page.Manual.Single(p => p.Path == "docs/proxmox.md");
-        var file = Path.GetTempFileName();
-        try
-        {
-            await File.WriteAllTextAsync(file, page.Blocks.Single(b => b.StartsWith("cluster {", StringComparison.Ordinal)));
-            var (code, _, error) = await new Run().Of(["config", "check", file]);
-            Assert.Equal((ExitCodes.Ok, ""), (code, error));
-        }
-        finally
-        {
-            File.Delete(file);
-        }
-    }
-
-    [Fact]
     public async Task The_status_example_has_the_columns_of_the_real_status()
     {
         await using var agent = await FakeAgent.StartAsync();

@@ -31,7 +31,8 @@ public sealed partial class PagesInMessagesTests
 
     private static bool Exists(string page) => LinkTests.Leads(new Page("README.md", ""), page);
 
-    [GeneratedRegex(@"(?<![\w/])((docs|tests|src|ops)/[\w./-]+|[A-Z]+)\.md(#[\w-]+)?")]
+    /// <summary>Comments cite the scenarios' CASES.md without its folder.</summary>
+    [GeneratedRegex(@"(?<![\w/])((docs|tests|src|ops)/[\w./-]+|(?!CASES)[A-Z]+)\.md(#[\w-]+)?")]
     private static partial Regex PagePath();
 
     /// <summary>Only a name with a hyphen can be told from the rest of a sentence.</summary>

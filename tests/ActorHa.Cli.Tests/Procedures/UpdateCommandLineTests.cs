@@ -36,7 +36,7 @@ public sealed class UpdateCommandLineTests
     [NeedsFact("bash apt-get dpkg-deb", root: true), Trait("Needs", "root")]
     public async Task It_upgrades_a_package_and_keeps_its_edited_configuration_file()
     {
-        var page = Page.All.Single(page => page.Path == "docs/update.md").Text;
+        var page = Page.All.Single(page => page.Path == "docs/operate.md").Text;
         var command = JsonSerializer.Deserialize<string[]>(page.Split("member.update-command = ")[1].Split('\n')[0])!;
         using var run = Process.Start(new ProcessStartInfo("bash", ["-ec", Script, "bash", .. command]) { RedirectStandardOutput = true })!;
         var output = await run.StandardOutput.ReadToEndAsync();

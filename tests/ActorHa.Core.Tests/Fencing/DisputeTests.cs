@@ -5,7 +5,7 @@ namespace ActorHa.Core.Tests;
 
 /// <summary>
 /// A host that woke during an unanswered power-off command may not refute (rule 13). It records that it is alive, so that
-/// no member that does not hear it powers it off (docs/decisions/0033).
+/// no member that does not hear it powers it off (docs/internals/decisions/0033).
 /// </summary>
 public sealed class DisputeTests
 {

@@ -5,7 +5,7 @@ namespace ActorHa.Core.Tests;
 
 /// <summary>
 /// A member that was paused, is behind, or hears nobody takes others for silent. What keeps it from powering a host off for
-/// that (docs/decisions/0030).
+/// that (docs/internals/decisions/0030).
 /// </summary>
 public sealed class LateAndDeafTests
 {

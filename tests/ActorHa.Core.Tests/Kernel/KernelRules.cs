@@ -3,7 +3,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>The eleven rules that no mutant may survive (docs/safety.md), and the four that bound two of them in time, by name.</summary>
+/// <summary>The eleven rules that no mutant may survive (docs/internals/safety.md), and the four that bound two of them in time.</summary>
 public sealed partial class KernelRules
 {
     // (1) compare head

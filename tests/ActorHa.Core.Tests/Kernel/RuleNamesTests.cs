@@ -9,7 +9,7 @@ public sealed class RuleNamesTests
     private const string Table = "tests/ActorHa.Core.Tests/RULES.md";
 
     /// <summary>Marks a complete repository. The copy that ops/mutants makes has neither this file nor the model.</summary>
-    private const string Marker = "docs/safety.md";
+    private const string Marker = "docs/internals/safety.md";
 
     private static readonly string Root = Repository.RootWith(Marker) ?? "";
 

@@ -4,7 +4,7 @@ namespace ActorHa.Core.Tests;
 
 /// <summary>
 /// A journal that was restored to an older state agrees with all that a member has seen which was down since: what others
-/// say that they have seen is what keeps it from deciding on it (docs/decisions/0031).
+/// say that they have seen is what keeps it from deciding on it (docs/internals/decisions/0031).
 /// </summary>
 public sealed class BehindTests
 {

@@ -2,7 +2,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>The table of verdicts in docs/architecture.md, row by row, and what may not deceive it.</summary>
+/// <summary>The table of verdicts in docs/internals/architecture.md, row by row, and what may not deceive it.</summary>
 public sealed class PeerFailureDetectorTests
 {
     private static WatchBench Missing(double seconds = 3) => new WatchBench().Beat().Later(seconds);

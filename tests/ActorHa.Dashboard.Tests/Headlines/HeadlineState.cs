@@ -6,7 +6,7 @@ using static ActorHa.Dashboard.Tests.SimulatedOutage;
 
 namespace ActorHa.Dashboard.Tests;
 
-/// <summary>A row of the table of states in docs/outages.md.</summary>
+/// <summary>A row of the table of states in docs/monitoring.md.</summary>
 /// <param name="Name">The state.</param>
 /// <param name="Play">Brings it about.</param>
 /// <param name="Headline">What is down.</param>

@@ -65,7 +65,7 @@ public sealed class EtcdCertificateTests
         await Eventually.TrueAsync(async () => await AnsweringAsync() == 3, "answers to the last whole one");
     }
 
-    /// <summary>The three rounds of docs/alarms/certificate.md: after each step of each, all three members answer.</summary>
+    /// <summary>The three rounds of docs/recover.md#replace-the-ca: after each step of each, all three members answer.</summary>
     [NeedsFact("etcd openssl")]
     public async Task The_CA_is_replaced_while_all_members_keep_trusting_each_other()
     {

@@ -4,7 +4,7 @@ using ActorHa.Testing;
 
 namespace ActorHa.Drivers.Tests.Journal;
 
-/// <summary>What ops/runbooks/new-disk.md says, on real etcd: a member whose disk died gets an empty one.</summary>
+/// <summary>What docs/recover.md says, on real etcd: a member whose disk died gets an empty one.</summary>
 [Collection("etcd")]
 public sealed class EtcdNewDiskTests
 {

@@ -4,7 +4,7 @@ namespace ActorHa.Simulation.Everyday;
 internal static class EverydayPage
 {
     private const string Page = "docs/everyday.md";
-    private const string Marker = "<!-- The rest of this page is written by ops/simulate --everyday --rewrite. -->";
+    private const string Marker = "The rest of this page is written by `ops/simulate --everyday --rewrite`.";
 
     /// <summary>Whether the page shows these results, and each price still occurs. With <c>--rewrite</c> it is written first.</summary>
     public static bool Check(List<Comparison> results, Options options)
@@ -38,7 +38,7 @@ internal static class EverydayPage
     private static IEnumerable<string> Table(string heading, string[] columns, IEnumerable<IEnumerable<string>> rows)
     {
         IEnumerable<string>[] lines = [columns, columns.Select(_ => "---"), .. rows];
-        return ["", $"## {heading}", .. lines.Select(cells => $"| {string.Join(" | ", cells)} |")];
+        return ["", $"## {heading}", "", .. lines.Select(cells => $"| {string.Join(" | ", cells)} |")];
     }
 
     private static string Cell(List<Comparison> cases)

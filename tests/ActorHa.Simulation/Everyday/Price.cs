@@ -66,7 +66,7 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
         new(
             "boot wait",
             "After a power failure, the first host listens 60 s (`startup-grace`) for the other, which may have "
-            + "[gone on alone](safety.md#the-last-host). Without that wait, guests could run twice.",
+            + "[gone on alone](internals/safety.md#the-last-host). Without that wait, guests could run twice.",
             (c, harm) => MayPay(c, Prices.BootWait) && IsOfTheBootWait(c, harm)),
     ];
 

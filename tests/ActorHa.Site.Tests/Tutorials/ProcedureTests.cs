@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace ActorHa.Site.Tests;
 
 /// <summary>
-/// The procedures of docs/outages.md and docs/recover.md, typed as they stand there. The site is the libvirt tutorial's without the
+/// The procedures of docs/recover.md, typed as they stand there. The site is the libvirt tutorial's without the
 /// watchdogs and the direct cable, so that a pulled cord needs a person.
 /// </summary>
 [Trait("Length", "Long")]
@@ -133,10 +133,10 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
         await StepAsync("witness", "actorha status");
     }
 
-    /// <summary>The runbook docs/alarms/read-only.md.</summary>
+    /// <summary>"Restore etcd" of docs/recover.md.</summary>
     private async Task RestoreSnapshotAsync()
     {
-        var page = await File.ReadAllTextAsync(PathOf("alarms/read-only.md"));
+        var page = (await File.ReadAllTextAsync(PathOf("recover.md"))).Split("## Restore etcd")[1];
         var blocks = page.Replace("FILE", $"{Shared}/snapshot.db").Split("```");
         await Console.ShellAsync("pve1", blocks[1]);
         await TypeAsync("pve1", "actorha vm move mail pve1", _ => null);

@@ -6,7 +6,7 @@ namespace ActorHa.Site.Tests;
 /// <summary>"The last host" of docs/recover.md, typed as it stands there on a tutorial's site.</summary>
 public abstract class RecoveryProcedure(ITestOutputHelper output, string pageName) : ReferenceSiteTests(output, pageName)
 {
-    private static string Manual => File.ReadAllText(PathOf("outages.md")) + File.ReadAllText(PathOf("recover.md"));
+    private static string Manual => File.ReadAllText(PathOf("recover.md"));
 
     /// <summary>pve2 is lost with the witness while mail runs on it. The log has the time of each command.</summary>
     /// <param name="startByHand">The hypervisor's command that starts mail.</param>

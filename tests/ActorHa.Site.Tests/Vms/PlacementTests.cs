@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
 
-/// <summary>The rules of docs/placement.md with real agents and QEMU.</summary>
+/// <summary>The rules of docs/guests.md with real agents and QEMU.</summary>
 [Trait("Length", "Long")]
 public sealed class PlacementTests(ShippedSite site, ITestOutputHelper output) : SiteTests<ShippedSite>(site, output)
 {

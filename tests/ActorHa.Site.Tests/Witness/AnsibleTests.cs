@@ -8,7 +8,7 @@ namespace ActorHa.Site.Tests;
 /// <summary>Debian's Ansible runs the example of ops/ansible over SSH. The witness is distant, which init must notice.</summary>
 [Trait("Length", "Long")]
 [Trait("Part", "witness")]
-public sealed class AnsibleTests(ITestOutputHelper output) : TutorialSiteTests(output, "unattended.md")
+public sealed class AnsibleTests(ITestOutputHelper output) : TutorialSiteTests(output, "install.md")
 {
     protected override SiteDescription Description => base.Description with { WitnessRoundTripMs = 80 };
 

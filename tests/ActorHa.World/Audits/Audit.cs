@@ -3,8 +3,8 @@ using ActorHa.Core;
 namespace ActorHa.World;
 
 /// <summary>
-/// Checks the guarantees of docs/safety.md against the world: power, boots, processes and disks. This class only passes on what happens,
-/// and collects the findings. The checks are in the subclasses of <see cref="GuaranteeAudit"/>.
+/// Checks the guarantees of docs/internals/safety.md against the world: power, boots, processes and disks. This class only passes on
+/// what happens, and collects the findings. The checks are in the subclasses of <see cref="GuaranteeAudit"/>.
 /// </summary>
 public sealed class Audit
 {

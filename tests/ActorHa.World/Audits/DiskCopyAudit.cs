@@ -17,7 +17,7 @@ internal sealed class DiskCopyAudit(WorldModel world, string disk)
     /// <summary>The hosts on whose copies an operator has accepted a loss, until a guest writes to one.</summary>
     private readonly HashSet<MemberName> _accepted = [];
 
-    /// <summary>Writes that no agent has had the time to see (docs/safety.md), with how long that host's agent has watched them.</summary>
+    /// <summary>Writes that no agent has had the time to see, with how long that host's agent has watched them.</summary>
     private (SimMember Host, SimProcess Process, TimeSpan Watched)? _unseen;
 
     /// <summary>From when to when a working agent has left the guest's writes suspended.</summary>

@@ -18,7 +18,7 @@ public sealed class Exemption
 
     private Exemption(string section, [CallerMemberName] string name = "")
     {
-        (Name, Link) = (name, $"docs/safety.md#{section}");
+        (Name, Link) = (name, $"tests/ActorHa.Simulation/README.md#{section}");
         Declared.Add(this);
     }
 

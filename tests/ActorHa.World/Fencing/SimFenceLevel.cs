@@ -42,7 +42,7 @@ public sealed class SimFenceLevel(WorldModel world)
 
     /// <summary>
     /// The next reading says off, unless the last answer to that reader about that slot was false too: a device that lies twice in
-    /// succession defeats every rule of the journal (docs/safety.md), and is no single failure.
+    /// succession defeats every rule of the journal (docs/internals/safety.md), and is no single failure.
     /// </summary>
     public void LieOnce() => _once = true;
 

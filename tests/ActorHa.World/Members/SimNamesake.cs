@@ -42,7 +42,7 @@ public sealed class SimNamesake
         {
             var process = host.Machine.Processes.Find(process => process.Guest.IsExecuting && _world.Storage.DisksOf(process).Has(Name));
             if (process is null) continue;
-            // What a process without permission has written to a local disk is given up with it (docs/safety.md).
+            // What a process without permission has written to a local disk is given up with it (docs/internals/safety.md).
             var isStray = _world.Journal.State is var s && s.HasStray(process.Vm) && s.Vm(process.Vm).Stray!.Host == host.Name;
 
             // Writes under maintenance or in observe mode stay the newest, also if their process is stopped afterwards.

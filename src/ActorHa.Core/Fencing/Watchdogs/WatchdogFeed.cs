@@ -101,7 +101,7 @@ public enum WatchdogCondition
 }
 
 /// <summary>
-/// When this host may feed its timer (docs/fencing.md): until <c>feed-for</c> after a moment at which no other host can have been counting
+/// When this host may feed its timer (docs/watchdog.md): until <c>feed-for</c> after a moment at which no other host can have been counting
 /// towards a proof, unless a request is open that it has not disputed.
 /// </summary>
 /// <remarks>

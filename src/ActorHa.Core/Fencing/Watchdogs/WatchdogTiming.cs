@@ -1,6 +1,6 @@
 namespace ActorHa.Core;
 
-/// <summary>A host's watchdog timer: fencing that needs no device outside the host (docs/fencing.md).</summary>
+/// <summary>A host's watchdog timer: fencing that needs no device outside the host (docs/watchdog.md).</summary>
 /// <param name="Device">Its device: <c>/dev/watchdog0</c>.</param>
 /// <param name="Timeout">Time without a feeding after which it resets the host; whole seconds, as the kernel counts.</param>
 /// <param name="ForceSoftdog">
