@@ -111,6 +111,8 @@ public sealed record Terminal
         var canvas = AnsiConsole.Create(new AnsiConsoleSettings
         {
             Out = new AnsiConsoleOutput(Out),
+            // The library would otherwise override these settings when it finds the variables of a CI service.
+            Enrichment = new() { UseDefaultEnrichers = false },
             Ansi = Colours ? AnsiSupport.Yes : AnsiSupport.No,
             ColorSystem = Colours ? ColorSystemSupport.Standard : ColorSystemSupport.NoColors,
             Interactive = InteractionSupport.No,

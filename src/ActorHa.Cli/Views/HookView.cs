@@ -32,7 +32,7 @@ internal static class HookView
 
     private static Text Asks(HookDto one) => one.On
         ? StatusView.Cell("yes", StatusView.Good)
-        : StatusView.Cell("NO", one.Vms > 0 ? StatusView.Bad : null);
+        : StatusView.Cell("NO", one.Vms > 0 ? StatusView.Bad : Style.Plain);
 
     private static Text List(HooksDto hooks) =>
         hooks.Stale is null ? StatusView.Cell("fresh") : StatusView.Cell("OLD", StatusView.Bad);
