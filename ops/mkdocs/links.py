@@ -3,7 +3,7 @@ import os
 import posixpath
 import re
 
-LINK = re.compile(r"\[([^\[\]]*)\]\((\.\./[^)\s]*)\)")
+LINK = re.compile(r"\[(`[^`]*`|[^\[\]]*)\]\((\.\./[^)\s]*)\)")
 
 
 def on_page_markdown(markdown, page, config, **_):

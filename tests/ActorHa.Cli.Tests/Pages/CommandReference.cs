@@ -15,6 +15,7 @@ internal static class CommandReference
         var common = commands.SelectMany(each => Parameters(each.Command)).CountBy(line => line)
             .Where(line => line.Value >= MinUsesOfCommon)
             .Select(line => line.Key)
+            .DistinctBy(line => line.Split(':')[0])
             .ToList();
         string[] paragraphs =
         [
@@ -36,8 +37,9 @@ internal static class CommandReference
         var arguments = Arguments(command).Select(ManPage.Usage);
         var commonOptions = Options(command).Where(option => common.Contains(Line(option))).Select(option => $"[{Usage(option)}]");
         var usage = string.Join(' ', arguments.Concat(commonOptions));
+        var more = Options(command).Count() > commonOptions.Count() ? " [OPTIONS]" : "";
         yield return $"## {name}";
-        yield return usage.Length == 0 ? Sentence(command) : $"{Sentence(command)} Takes `{usage}`.";
+        yield return usage.Length == 0 ? Sentence(command) : $"`{name} {usage}{more}`: {Sentence(command)}";
         yield return string.Join('\n', Parameters(command).Except(common));
     }
 

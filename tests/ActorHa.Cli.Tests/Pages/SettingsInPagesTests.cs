@@ -13,18 +13,20 @@ public sealed partial class SettingsInPagesTests : IDisposable
           name = pve1
           cluster = office
           heartbeat.listen = "192.0.2.11:7411"
-          etcd.endpoint = "http://192.0.2.11:2379"
-          peers.pve2 { heartbeat = "192.0.2.12:7411", etcd = "http://192.0.2.12:2379" }
-          peers.witness { heartbeat = "192.0.2.13:7411", etcd = "http://192.0.2.13:2379" }
+          etcd { endpoint = "https://192.0.2.11:2379", ca-file = ca.crt, certificate-file = member.crt, key-file = member.key }
+          peers.pve2 { heartbeat = "192.0.2.12:7411", etcd = "https://192.0.2.12:2379" }
+          peers.witness { heartbeat = "192.0.2.13:7411", etcd = "https://192.0.2.13:2379" }
         }
         """;
 
     /// <summary>A sentence names a key without its path, so the key must fit into one of these blocks.</summary>
     private static readonly string[] Blocks =
     [
-        "cluster {", "cluster.policies {", "cluster.timers {", "cluster.vms.mail {", "cluster.vms.mail.health {", "cluster.vms.wiki {",
+        "cluster {", "cluster.policies {", "cluster.timers {", "cluster.vms.mail {", "cluster.vms.wiki {",
         "cluster.vms.backup {", "cluster.hosts.pve1.watchdog {", "cluster.devices.ipmi {", "member {",
-        """cluster.vms.other { memory = 1G, definition = "-m 1024", """,
+        """cluster.vms.other { memory = 1G, definition = [ "-m", "512" ], """,
+        "cluster.vms.mail.health { storage-move-after = 5m, ",
+        """cluster.devices.other { driver = redfish, address = "192.0.2.31", user = fencer, """,
         """cluster.devices.other { driver = shelly, address = "192.0.2.31", mac = "a8:03:2a:b1:23:45", """,
         "cluster.devices.other { driver = fence-agent, agent = fence_raritan, ",
     ];
