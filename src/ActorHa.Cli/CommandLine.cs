@@ -172,7 +172,7 @@ public sealed class CommandLine
         foreach (var (word, action, description) in new[]
         {
             ("off", PowerAction.Off, "Force the power off, without a shutdown"),
-            ("on", PowerAction.On, "On"),
+            ("on", PowerAction.On, "Power a host on through its fence device, if need be without quorum"),
         })
         {
             var host = new Argument<string>("HOST") { Description = "Host name" };

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using ActorHa.Core;
 using ActorHa.Dashboard.Pages;
+using ActorHa.Testing;
 using static Microsoft.Playwright.Assertions;
 
 namespace ActorHa.Dashboard.Tests;
