@@ -16,7 +16,7 @@ internal sealed class SetupCommands(Action<Command, Func<CommandContext, ParseRe
         var name = Text("--name", "NAME", "Name of the cluster");
         var hosts = Texts("--host", "NAME=ADDRESS", "A host, also as a host name; repeat it for each. Proxmox VE's nodes are found");
         var witness = Text("--witness", "NAME=ADDRESS", "The witness, which may be a third Proxmox VE node; two hosts need one");
-        var memory = Text("--memory", "SIZE", "Memory for VMs on each host (default: this host's, less 2G)");
+        var memory = Text("--memory", "SIZE", "Memory for VMs on each host (default: this host's, less 2G and ZFS's cache)");
         var fence = Text("--fence", "KIND", $"The fence device: {string.Join(", ", InitFenceQuestions.Kinds)}");
         var watchdog = Text("--watchdog", "ANSWER", "Use the hosts' watchdogs beside the fence device: yes, or no (default with --yes)");
         var address = Text("--fence-address", "ADDRESS", "IP address of a Modular Server's chassis");
