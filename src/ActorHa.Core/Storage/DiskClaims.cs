@@ -45,9 +45,8 @@ public static class DiskClaims
         if (facts.Identities.IsEmpty) return null;
         foreach (var (other, state) in s.Derived.Vms)
         {
-            if (other == vm || state.Storage is not null) continue;
-            var mayRun = Presence.IsAnywhere(s, other) && (state.Active || state.Epoch == Epoch.None);
-            if (!mayRun || !s.Config.Vms.ContainsKey(other)) continue;
+            if (other == vm || !s.Config.Vms.ContainsKey(other)) continue;
+            if (!MayRunUnidentified(s, other, state)) continue;
 
             var look = v.Storage.GetValueOrDefault(other);
             if (look is null && IsJustAdded(v, state)) return $"waits for the first look at the disks of {other}, which was just added";
@@ -58,11 +57,27 @@ public static class DiskClaims
         return null;
     }
 
-    /// <summary>The entries that an agent reads at its start are learned together with the first, and are not new.</summary>
+    /// <summary>Whether a VM may be writing to disks that the journal does not hold for it by their identities.</summary>
+    private static bool MayRunUnidentified(ClusterState s, VmName vm, VmState state)
+    {
+        var isNew = state.Epoch == Epoch.None;
+        // A host takes an added guest out of its inventory before it reports the guest's process.
+        if (isNew && HostReports.Unlooked(s, vm) is not null) return true;
+        if (state.Storage is not null) return false;
+        return (state.Active || isNew) && Presence.IsAnywhere(s, vm);
+    }
+
+    /// <summary>
+    /// An agent cannot tell the age of the entries that it reads at its start. Of those VMs, it takes only the ones for new whose process
+    /// ActorHa has not started.
+    /// </summary>
     private static bool IsJustAdded(View v, VmState state)
     {
         var age = v.SinceLearned(state.Added);
-        return age < FirstLookWithin && age < v.SinceLearned(1);
+        if (state.Added == 0 || age >= FirstLookWithin) return false;
+        var isNewToThisAgent = age < v.SinceLearned(1);
+        var hasClaimedNothing = state.Epoch == Epoch.None || state.Adopted != 0;
+        return isNewToThisAgent || hasClaimedNothing;
     }
 
     /// <summary>A temporary refusal is a reason to wait; any other is a failed start.</summary>

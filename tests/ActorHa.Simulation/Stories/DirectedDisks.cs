@@ -74,6 +74,8 @@ public static class DirectedDisks
             In(w, 20, () => End(A(w)));
             In(w, 25, () => w.Inventory.Stop(clone));
         }, 30, Variant.Plain with { Storage = StorageKind.Nfs }),
+        new("a released guest is added again while a new agent wants its disk under another name", AddAgainBesideANewAgent, 40,
+            Libvirt with { Storage = StorageKind.Nfs }),
         new("a running VM's disk is given to another in observe mode, which restarts under protection", w =>
         {
             var (before, other) = (w.Journal.State.Config, new VmName("vm2"));
@@ -87,6 +89,25 @@ public static class DirectedDisks
         }, 25),
         new("the storage keeps a dead host's locks", w => A(w).Machine.PowerOff(fence: false), 40, Variant.Plain with { Lease = 30 }),
     ];
+
+    /// <summary>The other host's agent starts when the guest has left the inventory, and its process is not reported yet.</summary>
+    private static void AddAgainBesideANewAgent(WorldModel w)
+    {
+        var (before, other) = (w.Journal.State.Config, StorySteps.Vm3);
+        var released = before with { Vms = before.Vms.Remove(Vm) };
+        Witness(w).Command(new ApplyConfig("text", "released", released, null, Name) { Release = [Vm] });
+        In(w, 1, () => StorySteps.Stop(w, other));
+        In(w, 5, () => StorySteps.Configure(w, other, before.Vms[other] with { Definition = "@disk0~2" }));
+        In(w, 12, () => StorySteps.Start(w, other));
+        In(w, 15, () =>
+        {
+            A(w).Machine.SearchLag = TimeSpan.FromSeconds(1.5);
+            StorySteps.HoldAgentDown(B(w));
+            StorySteps.Configure(w, Vm, before.Vms[Vm]);
+            StorySteps.When(w, () => !HostInventory.Unmanaged(w.Journal.State, A(w).Name).Any(), () => StorySteps.StartAgent(B(w)));
+        });
+        In(w, 35, () => StorySteps.Configure(w, other, before.Vms[other]));
+    }
 
     private static void AfterASnapshot(WorldModel w, string definition)
     {
