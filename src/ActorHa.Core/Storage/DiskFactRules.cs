@@ -85,7 +85,7 @@ internal static class DiskFactRules
             return ($"{vm} needs the DRBD resource {storage.Replicas}", new VmStorageRecorded(vm, recorded));
         }
 
-        if (!IsOfItsProcess(state, facts) || !IsLastWriter(s, v, vm)) return null;
+        if (!IsOfItsProcess(state, facts) || !IsLastWriter(s, v, vm, facts)) return null;
         var replaced = state.Storage is { } used && used.Host == self ? used.Replaced(s, vm, facts) : [];
         if (!replaced.All(disk => MayRunOnNewDisk(s, v, vm, DiskIds.Compare(disk, facts)))) return null;
         // The look may be older than the configuration that has given the VM a recorded disk.
@@ -115,7 +115,7 @@ internal static class DiskFactRules
     private static bool IsOfItsProcess(VmState state, DiskFacts facts) => facts.AsOf >= state.Since && state.Writes is null;
 
     /// <summary>A guest that people run during maintenance counts before the journal's owner, which may be a host that is down.</summary>
-    private static bool IsLastWriter(ClusterState real, View v, VmName vm)
+    private static bool IsLastWriter(ClusterState real, View v, VmName vm, DiskFacts facts)
     {
         var (s, self) = (Trial.Of(real), v.Self);
         if (Presence.Hosts(s, vm).Any(other => other != self && Presence.IsReported(s, vm, other))) return false;
@@ -123,6 +123,8 @@ internal static class DiskFactRules
         if (!Presence.HasProcess(s, vm, self)) return wasLast && !s.IsOwned(vm);
         // The backup of a stopped VM starts a process that writes nothing.
         var mayWrite = v.Vms.GetValueOrDefault(vm) is { Condition: VmCondition.Running, Activity.IsBackup: false };
-        return wasLast || mayWrite || real.Owns(self, vm);
+        if (wasLast || mayWrite) return true;
+        // A search adopts that process too, so ownership alone does not make an old copy the newest.
+        return real.Owns(self, vm) && NewestData.OfDevices(real, vm, self, facts).IsYes;
     }
 }
