@@ -70,6 +70,15 @@ public sealed record VmHibernated(VmName Vm, MemberName Host) : Event
         s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { SavedOn = Host }) : s;
 }
 
+/// <summary>A hibernated VM has a process again, so its saved memory may be older than its disks.</summary>
+[Since("0.7.0")]
+public sealed record VmMemoryOutdated(VmName Vm) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { SavedOn = null }) : s;
+}
+
 /// <summary>A stopped VM was migrated to this host through its hypervisor.</summary>
 [Since("0.3.0")]
 public sealed record VmRelocated(VmName Vm, MemberName Host) : Event

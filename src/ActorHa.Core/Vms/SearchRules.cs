@@ -25,7 +25,7 @@ internal static class SearchRules
         var complete = s.Derived.Searched.Where(vm => WhyOpen(after, v, vm) is null).ToList();
         if (results.Count + complete.Count == 0) return null;
         var ends = complete.SelectMany(vm => Searches.Rest(s, vm).Prepend(new VmSearchEnded(vm)));
-        return Decision.Record("search", Sentence(s, v, results, complete), [.. results, .. ends]);
+        return Decision.Record("search", Sentence(s, v, results, complete), [.. results, .. OutdatedMemory(s, results), .. ends]);
     }
 
     /// <summary>The only copy of a VM is adopted by the host that it runs on.</summary>
@@ -111,6 +111,12 @@ internal static class SearchRules
         var result = new SearchResult(s.Host(v.Self).Joined, isCopy ? seen.Pid : 0);
         return search.Results.GetValueOrDefault(v.Self) == result ? null : new VmSearched(vm, v.Self, result.Incarnation, result.Pid);
     }
+
+    /// <summary>A copy may end before it is adopted or stopped, and nothing else would then record that the VM has run.</summary>
+    private static IEnumerable<Event> OutdatedMemory(ClusterState s, List<VmSearched> results) => results
+        .Where(result => result.Pid > 0 && s.Vm(result.Vm).SavedOn is not null)
+        .Select(result => new VmMemoryOutdated(result.Vm))
+        .Where(outdated => s.AllRead(outdated));
 
     private static string? WhyOpen(ClusterState s, View v, VmName vm)
     {
