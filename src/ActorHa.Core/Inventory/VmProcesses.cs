@@ -21,13 +21,17 @@ internal static class VmProcesses
 
     /// <summary>
     /// An owner whose agent is not heard may have lost its process without saying so. The same holds for any host in observe mode, where
-    /// no VM has an owner.
+    /// no VM has an owner, and for one from which people may have migrated the guest to this host.
     /// </summary>
     private static bool IsKnownToRun(ClusterState s, View v, VmName vm, MemberName host)
     {
         var hasUnowned = HasUnowned(s, vm, host);
-        if (!v.Peer(host).IsHeard) return hasUnowned && !s.IsObserving;
+        if (!v.Peer(host).IsHeard) return hasUnowned && !s.IsObserving && !IsRunByPeopleHere(s, v, vm);
         var isActiveOwner = s.Owns(host, vm) && s.Vm(vm).Active;
         return hasUnowned || isActiveOwner;
     }
+
+    private static bool IsRunByPeopleHere(ClusterState s, View v, VmName vm) =>
+        Presence.IsReported(s, vm, v.Self)
+        && v.Vms.GetValueOrDefault(vm) is { Condition: VmCondition.Running, Activity.IsInert: not true };
 }
