@@ -25,7 +25,7 @@ internal sealed class DiskChanges
                 _notes.Add($"{vm} cannot start before {holder.Vm} is stopped, which still has one of its disks");
         Refusal ??= WhyUnknown(isRecorded ? [] : kept);
         _events.AddRange(s.Config.Vms.Where(vm => LosesPin(vm.Key, vm.Value)).Select(vm => new VmPinned(vm.Key, null)));
-        var handOvers = new DiskHandOvers(s, v, Config);
+        var handOvers = new DiskHandOvers(s, v, Config, c.Release);
         Refusal ??= handOvers.Refusal;
         _events.AddRange(handOvers.Events);
     }

@@ -23,6 +23,10 @@ public sealed record GivenBackVm(MemberName Host)
 
     /// <summary>Set if it was released without being shut down.</summary>
     public VmRelease? Release { get; init; }
+
+    /// <summary>The record of its disks at its release, if not every host had their data; null once a VM has one of them.</summary>
+    [Since("0.7.0")]
+    public VmStorage? Storage { get; init; }
 }
 
 /// <summary>What tells the process of a released VM from a copy that must not run.</summary>
@@ -72,6 +76,16 @@ public sealed record VmGivenBack(VmName Vm, MemberName Host) : Event
 
     private static ImmutableArray<BootId> Boots(ClusterState s, bool areLiving) =>
         [.. s.Hosts.Values.Where(host => host.IsLiving == areLiving).Select(host => host.Boot)];
+}
+
+/// <summary>See <see cref="GivenBackVm.Storage"/>.</summary>
+[Since("0.7.0")]
+public sealed record VmStorageKept(VmName Vm, VmStorage? Storage) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => s.GivenBack.GetValueOrDefault(Vm) is { } given
+        ? s with { GivenBack = s.GivenBack.SetItem(Vm, given with { Storage = Storage }) }
+        : s;
 }
 
 /// <summary>The hypervisor of that host has the definition of a VM that was given back.</summary>
