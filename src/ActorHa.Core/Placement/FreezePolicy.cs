@@ -19,6 +19,11 @@ internal static class FreezePolicy
     }
 
     /// <summary>An orderly shutdown under the policy "freeze": its VMs wait until it is admitted again, or is proven lost.</summary>
-    private static bool IsFrozenFor(ClusterState s, MemberName host) =>
-        s.Config.Policies.Shutdown == ShutdownPolicy.Freeze && s.Host(host) is { IsLiving: true } h && (h.Leaving || h.Admitted < h.Joined);
+    private static bool IsFrozenFor(ClusterState s, MemberName host)
+    {
+        if (s.Config.Policies.Shutdown != ShutdownPolicy.Freeze || s.Host(host) is not { IsLiving: true } h) return false;
+        // An isolated host was reset so that its VMs leave it. If it got them back, it would be reset again and again.
+        var isComingBack = h.Admitted < h.Joined && h.Isolation is null;
+        return h.Leaving || isComingBack;
+    }
 }
