@@ -6,7 +6,7 @@ internal static class WaitingVms
     /// <summary>The rule. Every member evaluates it, and it records nothing.</summary>
     public static Decision? Warn(ClusterState s, View v, Refusals no)
     {
-        foreach (var blocked in s.Derived.BlockedStarts) no.Add(blocked);
+        foreach (var blocked in s.Derived.BlockedStarts) no.Add(AsKnownNow(s, v, blocked));
         if (!s.Derived.AnyNeedsHost) return null;
 
         var usable = Eligibility.UsableHosts(s, v);
@@ -21,6 +21,15 @@ internal static class WaitingVms
         where vm.Value is { Waiting: not null, Wanted: true, WaitsForAPerson: false }
         where s.PhaseOf(vm.Key) == VmPhase.Starting
         select new Refusal(vm.Key.Value, $"{vm.Key} {vm.Value.Waiting}", AlarmKind.VmWaits);
+
+    /// <summary>Only the owner renews the reason. That of a silent owner may be over, and may tell people to stop another guest.</summary>
+    private static Refusal AsKnownNow(ClusterState s, View v, Refusal blocked)
+    {
+        var vm = new VmName(blocked.Subject);
+        var owner = s.Vm(vm).Owner!.Host;
+        if (owner == v.Self || v.Peer(owner).IsHeard) return blocked;
+        return new(vm.Value, $"{vm} waits for its host {owner}, which was starting it and is not heard", AlarmKind.VmWaits);
+    }
 
     /// <summary>
     /// A VM is without a host for a moment in every failover and every move. It counts as waiting once a host has recorded that, or if no
