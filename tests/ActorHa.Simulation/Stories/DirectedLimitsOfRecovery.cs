@@ -25,6 +25,11 @@ public static class DirectedLimitsOfRecovery
             HypervisorTasks.RebootInside(w, A(w), Vm0);
             for (var second = 1; second < 12; second += 2) In(w, second, () => HypervisorTasks.RebootInside(w, A(w), Vm0));
         }, 20, WithWatchdogs with { Operations = "proxmox", HasContainers = true }),
+        new("a container reboots itself in observe mode", w =>
+        {
+            w.Admin.Command(new Unprotect(Person));
+            In(w, 2, () => HypervisorTasks.RebootInside(w, A(w), Vm0));
+        }, 20, WithWatchdogs with { Operations = "proxmox", HasContainers = true }),
         new("a host hangs just before maintenance, with its watchdog armed", w =>
         {
             A(w).Machine.Freeze(kernelLives: false);

@@ -26,6 +26,8 @@ internal sealed class AssignmentAudit(WorldModel world) : GuaranteeAudit(world, 
         var host = State.Host(machine.Name);
         if (host.Watchdog is null && host.Suspended?.Incarnation == host.Joined) return;
         if (World.Member(machine.Name).Watchdog is not { Runs: false, Broken: false, Lied: false }) return;
+        // In observe mode no watchdog is armed, and a container's own reboot is no start by ActorHa.
+        if (State.IsObserving && World.IsContainer(process.Vm) && process.Definition.Length == 0) return;
         if (Exempt(Exemption.ContainerInMaintenance, State.Maintenance is not null && World.IsContainer(process.Vm))) return;
         Breach($"{process.Vm} is started on {machine.Name}, whose watchdog does not run");
     }
