@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
@@ -32,6 +33,15 @@ public sealed class PresenceTests
         Assert.False(VmProcesses.RunsElsewhere(c.State, c.View, Mail));
         Assert.True(VmProcesses.RunsElsewhere(c.And(ReportedOnB).State, c.View, Mail));
         Assert.True(VmProcesses.RunsElsewhere(c.As(B).State, c.View, Mail));
+    }
+
+    [Fact]
+    public void In_observe_mode_the_report_of_a_silent_agent_does_not_count_even_if_the_vm_has_ended_here()
+    {
+        var runsOnB = new VmsObserved(B, 1, [Mail], ImmutableSortedDictionary<VmName, bool>.Empty);
+        var c = SiteOf("libvirt").And(new ObservationBegan("root"), runsOnB).As(A);
+        Assert.True(VmProcesses.RunsElsewhere(c.State, c.View, Mail));
+        Assert.False(VmProcesses.RunsElsewhere(c.State, c.Sees(B, Verdict.AgentSilent).View, Mail));
     }
 
     [Fact]
