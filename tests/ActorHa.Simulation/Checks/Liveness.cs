@@ -329,7 +329,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
         }
         var guests = world.Storage.Zfs.Guests;
         var mayHold = s.Vms.Values.Select(vm => vm.Replication).OfType<VmReplication>()
-            .Any(r => r.Chosen is not null || r.Hosts.Values.Any(copy => copy.Outdated is not null));
+            .Any(r => r.Chosen is not null || r.Takeover is not null || r.Hosts.Values.Any(copy => copy.Outdated is not null));
         if (!mayHold && guests.Find(guest => running.Any(host => guest.PoolOf(host).Hold is not null)) is { } stillHeld)
             return $"the disks of {stillHeld.Vm} stay held";
         var toAbsentHosts = world.Storage.Zfs.Guests.SelectMany(guest => guest.Jobs)
