@@ -130,7 +130,8 @@ internal static class RestoreRules
         foreach (var vm in runs)
         {
             var seen = v.Vms[vm];
-            if (IsToAdopt(s, vm, seen) || byHand.Contains(vm)) running.Add(new(vm, epoch = epoch.Next(), seen.Pid) { Adopted = true });
+            if (IsToAdopt(s, v.Self, vm, seen) || byHand.Contains(vm))
+                running.Add(new(vm, epoch = epoch.Next(), seen.Pid) { Adopted = true });
             // A manually started copy is recorded in the same entry, so that nobody starts another beside it.
             else if (IsCopy(s, v.Self, vm, seen))
             {
@@ -184,7 +185,7 @@ internal static class RestoreRules
     private static bool IsNews(ClusterState s, View v, HostState me, VmName vm, VmState state)
     {
         if (state.Added > me.Reported) return true;
-        return state.Epoch == Epoch.None && v.Vms.TryGetValue(vm, out var seen) && IsToAdopt(s, vm, seen);
+        return state.Epoch == Epoch.None && v.Vms.TryGetValue(vm, out var seen) && IsToAdopt(s, v.Self, vm, seen);
     }
 
     /// <summary>Whether this host has checked for the VM since it was configured, and no earlier order can change the result.</summary>
@@ -223,7 +224,7 @@ internal static class RestoreRules
     /// Whether a process that ActorHa did not start, or has released, is adopted: its VM was running when it was added, and has never
     /// had an owner. A copy that is started manually later is a stray.
     /// </summary>
-    internal static bool IsToAdopt(ClusterState s, VmName vm, VmObservation seen)
+    internal static bool IsToAdopt(ClusterState s, MemberName self, VmName vm, VmObservation seen)
     {
         if (seen.Condition != VmCondition.Running || s.Config.Vms.GetValueOrDefault(vm) is not { } config) return false;
         // The VM was added during a migration, and its guest still runs on the source.
@@ -231,7 +232,9 @@ internal static class RestoreRules
         var state = s.Vm(vm);
         // An operator has stopped it before all hosts have reported. It is adopted, so that its guest is shut down and not killed.
         var isJustStopped = !state.Wanted && state.Since > state.Added && HostReports.Unlooked(s, vm) is not null;
-        var isNew = (state.Wanted || isJustStopped) && state.Stray is null && state.Epoch == Epoch.None;
+        // The target of such a migration may record its empty process first. That is no reason to kill the guest here too.
+        var isStray = state.Stray?.Host == self;
+        var isNew = (state.Wanted || isJustStopped) && !isStray && state.Epoch == Epoch.None;
         // One that was released may come back under another driver.
         var needsNoEpoch = config.HasOtherStarters || s.GivenBack.GetValueOrDefault(vm)?.Release is not null;
         return isNew && (seen.Epoch is { } epoch ? GiveBackRules.IsComingBack(s, vm, epoch) : needsNoEpoch);

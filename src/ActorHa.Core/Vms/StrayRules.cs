@@ -15,7 +15,7 @@ internal static class StrayRules
             var (vm, state, seen, owned) = found;
             if (seen.Condition != VmCondition.Running || MayRun(state, seen, owned)) continue;
             // Other rules adopt these.
-            if (RestoreRules.IsToAdopt(s, vm, seen) || OperationRules.IsToAdopt(s, found)) continue;
+            if (RestoreRules.IsToAdopt(s, v.Self, vm, seen) || OperationRules.IsToAdopt(s, found)) continue;
             if (!OnlyCopy.Is(s, v, found)) continue;
 
             var epoch = s.LastEpoch.Next();
@@ -40,7 +40,7 @@ internal static class StrayRules
             var hasEnded = state.Stray is { } old && old.Host == v.Self && seen.IsGone;
             if (!hasEnded && (seen.Condition != VmCondition.Running || MayRun(state, seen, owned))) continue;
             // It is adopted with this host's report.
-            if (RestoreRules.IsToAdopt(s, vm, seen)) continue;
+            if (RestoreRules.IsToAdopt(s, v.Self, vm, seen)) continue;
             if (RestoreRules.IsPeoplesOwn(s, vm, seen)) continue;
             if (hasEnded)
             {
