@@ -66,6 +66,10 @@ public sealed record ClusterState
     [Since("0.3.0")]
     public ImmutableArray<ReplacedDisk> ReplacedDisks { get; init; } = [];
 
+    /// <summary>What was recorded of local disks that no VM has any more, oldest first. See <see cref="Core.UnusedDisks"/>.</summary>
+    [Since("0.7.0")]
+    public ImmutableArray<VmStorage> UnusedDisks { get; init; } = [];
+
     /// <summary>How each VM last went back to its hypervisor. See <see cref="GiveBackRules.HasLeft"/>.</summary>
     [Since("0.4.0")]
     public ImmutableSortedDictionary<VmName, GivenBackVm> GivenBack { get; init; } = ImmutableSortedDictionary<VmName, GivenBackVm>.Empty;

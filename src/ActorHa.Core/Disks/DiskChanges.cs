@@ -25,7 +25,8 @@ internal sealed class DiskChanges
                 _notes.Add($"{vm} cannot start before {holder.Vm} is stopped, which still has one of its disks");
         Refusal ??= WhyUnknown(isRecorded ? [] : kept);
         _events.AddRange(s.Config.Vms.Where(vm => LosesPin(vm.Key, vm.Value)).Select(vm => new VmPinned(vm.Key, null)));
-        var handOvers = new DiskHandOvers(s, v, Config, c.Release);
+        _events.AddRange(StillUnsettled().Where(e => s.AllRead(e)));
+        var handOvers = new DiskHandOvers(s, v, Config);
         Refusal ??= handOvers.Refusal;
         _events.AddRange(handOvers.Events);
     }
@@ -73,6 +74,21 @@ internal sealed class DiskChanges
     private VmName? UnsettledUser(VmName vm, DiskSet gained) => _s.Config.Vms.Keys
         .Where(other => other != vm && _s.Vm(other).Unsettled is not null && Before(other).Names.Any(gained.Has))
         .Select(other => (VmName?)other).FirstOrDefault();
+
+    /// <summary>A VM that waits for an operator to check its disks waits again if it is removed and added.</summary>
+    private IEnumerable<Event> StillUnsettled()
+    {
+        // An owner goes on recording the disks of its VM.
+        foreach (var vm in _s.Config.Vms.Keys.Except(Config.Vms.Keys).Where(vm => !_s.IsOwned(vm)))
+            if (_s.Vm(vm).Unsettled is { } reason) yield return new VmLeftUnsettled(vm, reason);
+
+        foreach (var (vm, given) in _s.GivenBack)
+        {
+            if (given.Unsettled is null || !Config.Vms.ContainsKey(vm)) continue;
+            yield return new VmDisksUnsettled(vm, given.Unsettled);
+            yield return new VmLeftUnsettled(vm, null);
+        }
+    }
 
     /// <summary>
     /// The target of a migration builds its process from the definition in force, and would get other disks than the guest has.

@@ -24,9 +24,9 @@ public sealed record GivenBackVm(MemberName Host)
     /// <summary>Set if it was released without being shut down.</summary>
     public VmRelease? Release { get; init; }
 
-    /// <summary>The record of its disks at its release, if not every host had their data; null once a VM has one of them.</summary>
+    /// <summary>Its <see cref="VmState.Unsettled"/> when it left the configuration; null once it is added again.</summary>
     [Since("0.7.0")]
-    public VmStorage? Storage { get; init; }
+    public string? Unsettled { get; init; }
 }
 
 /// <summary>What tells the process of a released VM from a copy that must not run.</summary>
@@ -78,13 +78,13 @@ public sealed record VmGivenBack(VmName Vm, MemberName Host) : Event
         [.. s.Hosts.Values.Where(host => host.IsLiving == areLiving).Select(host => host.Boot)];
 }
 
-/// <summary>See <see cref="GivenBackVm.Storage"/>.</summary>
+/// <summary>See <see cref="GivenBackVm.Unsettled"/>.</summary>
 [Since("0.7.0")]
-public sealed record VmStorageKept(VmName Vm, VmStorage? Storage) : Event
+public sealed record VmLeftUnsettled(VmName Vm, string? Reason) : Event
 {
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.GivenBack.GetValueOrDefault(Vm) is { } given
-        ? s with { GivenBack = s.GivenBack.SetItem(Vm, given with { Storage = Storage }) }
+        ? s with { GivenBack = s.GivenBack.SetItem(Vm, given with { Unsettled = Reason }) }
         : s;
 }
 

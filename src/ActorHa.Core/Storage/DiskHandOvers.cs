@@ -1,15 +1,13 @@
 namespace ActorHa.Core;
 
-/// <summary>
-/// What is recorded of a disk goes with it when a configuration renames its VM, gives it to another one, or adds a released VM again.
-/// </summary>
+/// <summary>What is recorded of a disk goes with it when a configuration renames its VM, or gives it to another one.</summary>
 internal sealed class DiskHandOvers
 {
     private readonly ClusterState _s;
     private readonly List<Event> _events = [];
 
     /// <summary>Compares the records with the disks that the VMs will have.</summary>
-    public DiskHandOvers(ClusterState s, View v, ClusterConfig next, IEnumerable<VmName> released)
+    public DiskHandOvers(ClusterState s, View v, ClusterConfig next)
     {
         _s = s;
         var recorded = s.Config.Vms.Where(vm => s.Vm(vm.Key).Storage is not null).ToList();
@@ -28,10 +26,10 @@ internal sealed class DiskHandOvers
 
             var disks = v.DisksOf(vm, config);
             var users = disks.Names.SelectMany(disk => byDisk[disk]).Distinct().OrderBy(user => user == vm).ToList();
-            if (users.Exists(user => user != vm)) Merge(vm, disks, users);
-            else if (before is null) TakeBack(vm, disks, next);
+            if (UnusedRecord(disks, users, next) is { } unused) Inherit(vm, disks, [.. users.Select(RecordOf), unused], unused);
+            else if (users.Exists(user => user != vm)) Merge(vm, disks, users);
         }
-        KeepOrForget(v, next, released);
+        if (UnusedDisks.After(s, v, next) is { } unusedNow) _events.Add(unusedNow);
     }
 
     /// <summary>What is recorded after the configuration.</summary>
@@ -58,42 +56,18 @@ internal sealed class DiskHandOvers
         Inherit(vm, disks, records, newest);
     }
 
-    /// <summary>A released guest has its newest data where it had it, unless people have given it to another host since.</summary>
-    private void TakeBack(VmName vm, DiskSet disks, ClusterConfig next)
+    /// <summary>The record of a disk that no VM has had meanwhile, if its host also has the newest data of the other disks.</summary>
+    private VmStorage? UnusedRecord(DiskSet disks, List<VmName> users, ClusterConfig next)
     {
-        var records = _s.GivenBack.Values.Select(given => given.Storage).OfType<VmStorage>();
-        if (records.FirstOrDefault(record => HasAny(record, disks)) is not { } kept) return;
-        if (!next.Hosts.ContainsKey(kept.Host)) return;
-
-        var guestsElsewhere = _s.Config.Hosts.Keys.Where(host => host != kept.Host).SelectMany(host => HostInventory.Unmanaged(_s, host));
-        var mayHaveMoved = guestsElsewhere.Any(guest => HasAny(kept, guest.Disks));
-        if (!mayHaveMoved) Inherit(vm, disks, [kept], kept);
+        if (UnusedDisks.Of(_s, disks) is not { } unused || !next.Hosts.ContainsKey(unused.Host)) return null;
+        return users.TrueForAll(user => HasNewest(user, unused.Host)) ? unused : null;
     }
-
-    /// <summary>The record of a released VM is kept until a managed VM has one of its disks again.</summary>
-    private void KeepOrForget(View v, ClusterConfig next, IEnumerable<VmName> released)
-    {
-        foreach (var (vm, given) in _s.GivenBack)
-            if (given.Storage is { } kept && IsManaged(kept)) _events.Add(new VmStorageKept(vm, null));
-
-        foreach (var vm in released.Distinct())
-        {
-            // The record of a DRBD resource outlasts its VM anyway.
-            if (_s.Vm(vm).Storage is not { Replicas.IsEmpty: true } record || IsManaged(record)) continue;
-            var isShared = _s.Config.Hosts.Keys.All(host => HasNewest(vm, host));
-            if (!isShared) _events.Add(new VmStorageKept(vm, record));
-        }
-
-        bool IsManaged(VmStorage record) => next.Vms.Any(vm => HasAny(record, v.DisksOf(vm.Key, vm.Value)));
-    }
-
-    private static bool HasAny(VmStorage record, DiskSet disks) => record.Names().Names.Any(disks.Has);
 
     /// <summary>Gives a VM what these records say of its disks.</summary>
     private void Inherit(VmName vm, DiskSet disks, List<VmStorage> records, VmStorage newest)
     {
-        var identities = records.SelectMany(record => record.Identities).Where(disk => disks.Has(disk.Name));
-        var doubts = records.SelectMany(record => record.Doubts).Where(disk => disks.Has(disk.Name));
+        var identities = records.SelectMany(record => record.Only(disks).Identities).Distinct();
+        var doubts = records.SelectMany(record => record.Only(disks).Doubts).Distinct();
         var replicas = _s.Vm(vm).Storage?.Replicas ?? DiskSet.Empty;
         Replace(vm, new(newest.Host, [.. identities], replicas) { Doubts = [.. doubts], IsAccepted = newest.IsAccepted });
     }

@@ -87,6 +87,17 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
     /// <summary>The files and devices that it knows something of.</summary>
     internal DiskSet Names() => new(Identities.Select(disk => disk.Name).Concat(Doubts.Select(disk => disk.Name)));
 
+    /// <summary>Whether it knows something of one of these files and devices.</summary>
+    internal bool HasAny(DiskSet disks) => Names().Names.Any(disks.Has);
+
+    /// <summary>The record without the other files and devices.</summary>
+    internal VmStorage Only(DiskSet disks) => this with
+    {
+        Identities = Identities.RemoveAll(disk => !disks.Has(disk.Name)),
+        Doubts = Doubts.RemoveAll(disk => !disks.Has(disk.Name)),
+        FormerIdentities = [],
+    };
+
     /// <summary>One of these disks that a look has not found; null = none.</summary>
     internal string? WhichIsMissing(DiskFacts facts)
     {

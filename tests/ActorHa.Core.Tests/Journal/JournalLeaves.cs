@@ -72,7 +72,7 @@ public sealed class JournalLeaves
         new ReplicationStepBegan(Mail, B, RunOf(B), new(ReplicationAction.TakeOver) { Peer = A, RollsBackFrom = DateTimeOffset.MaxValue }),
         new VmReplicaCompleted(Mail, new(B, I(1), new("run", DateTimeOffset.UnixEpoch))), new VmCopyOutdated(Mail, A, "1", ["101-0"]),
         new UnsentWritesNoted(new("proxmox", "101", new[] { A }.ToImmutableSortedDictionary(host => host, _ => "1"))),
-        new VmMemoryOutdated(Mail), new VmStorageKept(Mail, new(A, [], DiskSet.Empty)),
+        new VmMemoryOutdated(Mail), new UnusedDisksRecorded([new(A, [], DiskSet.Empty)]), new VmLeftUnsettled(Mail, "a block copy"),
         new ReplicationStepEnded(Mail, B, "too old"), new KeptCopyGivenUp(Mail, A, "20270114-120000", "ann"),
         new HostSilencesRecorded(A, TimeSpan.FromMilliseconds(500), 1),
         new SigningBegan("key"), new EntryRejected(), new ProofReported(E(5), A, AProof), new RotationRequested("ann", [W]),
