@@ -123,7 +123,7 @@ public static class CommandDecider
         DiscardCopy c => ReplicaCommands.Decide(s, c),
         UseCopy c when s.Vm(c.Vm).IsReplicaUnknown => UnknownReplicas.Choose(s, v, c),
         UseCopy c when s.Vm(c.Vm).Replication is { } r => ReplicaCommands.Decide(s, v, c, r),
-        UseCopy c => DiskClaims.Decide(s, c),
+        UseCopy c => DiskClaims.Decide(s, v, c),
         SetMaintenance c => Maintain(s, c),
         StopCluster c => ClusterStopRules.Decide(s, c),
         StartCluster c => ClusterStopRules.Decide(s, c),

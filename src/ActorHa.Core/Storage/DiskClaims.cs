@@ -123,7 +123,7 @@ public static class DiskClaims
         return s.AllRead(outdated) ? Decision.Record("fence-peer", outdated.Sentence, outdated) : Decision.Already(outdated.Sentence);
     }
 
-    internal static Decision Decide(ClusterState s, UseCopy c)
+    internal static Decision Decide(ClusterState s, View v, UseCopy c)
     {
         var (vm, host) = (c.Vm, c.Host);
         if (!s.Config.Vms.ContainsKey(vm)) return Decision.Refused($"there is no VM {vm}");
@@ -132,6 +132,7 @@ public static class DiskClaims
             return Decision.Refused($"nothing is recorded of the disks of {vm}: use actorha vm start {vm}");
         if (s.PhaseOf(vm) is VmPhase.Active or VmPhase.Stopping || (s.IsOwned(vm) && !s.Owns(host, vm)))
             return Decision.Refused($"{vm} is on {s.Vm(vm).Owner!.Host}: first run actorha vm stop {vm}");
+        if (HostOfOtherWriter(s, v, c) is { } writer) return Decision.Refused($"{vm} runs on {writer}: first shut it down there");
         if (HostCapacity.Listed(s, vm) is var listed && !listed.Contains(host))
             return Decision.Refused($"{vm} cannot start on {host}: it runs only on {string.Join(" or ", listed)}");
 
@@ -144,4 +145,13 @@ public static class DiskClaims
         if (s is { IsObserving: false, Maintenance: null }) events.Add(new VmWanted(vm, true, c.Operator));
         return Decision.Record("use copy", $"{c.Operator} declares the disks on {host} to be those of {vm}, whatever they lack", events);
     }
+
+    /// <summary>
+    /// Another host on which people run the guest, whose next look would undo the choice. A silent host may be lost.
+    /// </summary>
+    private static MemberName? HostOfOtherWriter(ClusterState s, View v, UseCopy c) => s.Config.Hosts.Keys
+        .Where(host => host != c.Host && Presence.IsReported(s, c.Vm, host))
+        .Where(host => LostHosts.Responds(v, host))
+        .Cast<MemberName?>()
+        .FirstOrDefault();
 }
