@@ -95,7 +95,10 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
     /// <summary>The journal's source is protected against anybody's job, unless people fail the VM over themselves.</summary>
     private bool MayBeOverwritten(SimMember host, bool isByPeople)
     {
-        var isSource = State.Vm(replication.Vm).Replication?.Source == host.Name;
+        var recorded = State.Vm(replication.Vm).Replication;
+        // A takeover that has moved the configuration has replaced the source, even if no majority can record its end.
+        var isTakenOver = recorded?.Takeover?.Host == replication.Home.Name && replication.Home != host;
+        var isSource = recorded?.Source == host.Name && !isTakenOver;
         if (!isSource) return Exempt(Exemption.ReplicatedByPeople, isByPeople);
         return Exempt(Exemption.FailoverByHand, isByPeople && (State.IsObserving || _isMovedByHand));
     }
