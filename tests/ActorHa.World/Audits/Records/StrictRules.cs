@@ -15,7 +15,10 @@ public static class StrictRules
         var staying = group.FindAll(other => s.IsOwned(other) && s.PhaseOf(other) != VmPhase.Stopping);
         var placed = staying.Count > 0 ? staying : group.FindAll(s.IsOwned);
         if (placed.Count > 0) return placed.Exists(other => s.Owns(host, other));
-        return group.TrueForAll(other => !s.Vm(other).Wanted || HostCapacity.Allowed(s, other).Contains(host));
+        // VMs that have no host in common cannot run together, so neither waits for the other.
+        var hosts = vms.SelectMany(vm => HostCapacity.Allowed(s, vm)).ToList();
+        var awaited = group.Where(other => s.Vm(other).Wanted && HostCapacity.Allowed(s, other).Intersect(hosts).Any());
+        return awaited.All(other => HostCapacity.Allowed(s, other).Contains(host));
     }
 
     /// <summary>Whether the VM runs where its strict rules allow it, and neither it nor a VM that they name is on its way.</summary>
