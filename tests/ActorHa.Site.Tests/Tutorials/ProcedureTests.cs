@@ -80,13 +80,15 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
 
     private async Task RecoverQuietlyAsync()
     {
+        var log = $"{Paths.Home("pve2")}/log/agent.log";
+        var linesBefore = File.ReadLines(log).Count();
         await RecoverAndMakeWholeAsync("virsh start mail");
         var titles = Notices().Select(notice => (string)notice["title"]!).SkipWhile(title => !title.Contains("has recovered")).ToList();
         titles.ForEach(Say);
         Assert.Contains(titles, title => title.Contains("info: the recovery has ended: all guests run"));
         // The alarm processor-short is true on a busy test machine.
         Assert.DoesNotContain(titles, title => title.Contains("ALARM") && !title.Contains("waits for a processor"));
-        Assert.Contains("so the stop is not announced", await Console.ShellAsync("pve2", "journalctl -b -u actorha-agent --no-pager"));
+        Assert.Contains(File.ReadLines(log).Skip(linesBefore), line => line.Contains("so the stop is not announced"));
         Assert.InRange(titles.Count(title => title.Contains("recovered: ")), 0, 1);
     }
 
