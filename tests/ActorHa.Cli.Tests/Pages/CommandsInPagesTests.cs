@@ -80,7 +80,7 @@ public sealed partial class CommandsInPagesTests
     /// <summary>Why the command line does not take it. What is in brackets is typed, too; a sentence may only name a command.</summary>
     private static IEnumerable<string> ErrorsOf(string arguments, bool isInBlock)
     {
-        var words = CommandLineParser.SplitCommandLine(arguments.Replace("[", "").Replace("]", "")).ToList();
+        var words = CommandLineParser.SplitCommandLine(arguments.Replace("[OPTIONS]", "").Replace("[", "").Replace("]", "")).ToList();
         if (!isInBlock && IsName(words)) return [];
         if (words is ["alarm", not "NAME" and var alarm] && !AlarmCommand.Names.Contains(alarm)) return ["no such runbook"];
         var parsed = Tree.Parse([.. words.Select(w => Examples.GetValueOrDefault(w, w))]);

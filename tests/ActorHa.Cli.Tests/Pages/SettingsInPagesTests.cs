@@ -79,7 +79,7 @@ public sealed partial class SettingsInPagesTests : IDisposable
 
     private static string? SiteAfter(string command) => CommandLineParser.SplitCommandLine(command).ToArray() switch
     {
-        [.., "KEY=VALUE"] => null,
+        [.., "KEY=VALUE" or "KEY=VALUE..."] => null,
         ["config", "set", .. { Length: > 0 } settings] => ConfigKeySetter.With(Site, settings, ConfigEdits.SetKey),
         ["vm", "set", var vm, .. var settings] =>
             ConfigKeySetter.With(Site, settings, (text, key, value) => ConfigEdits.SetVmKey(text, vm == "VM" ? "mail" : vm, key, value)),
