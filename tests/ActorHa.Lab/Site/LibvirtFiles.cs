@@ -3,6 +3,16 @@ namespace ActorHa.Lab;
 /// <summary>A libvirt of each host's own: its settings, and what starts it (see init.sh).</summary>
 public sealed class LibvirtFiles(LabPaths paths)
 {
+    /// <summary>
+    /// Without udev, only root may open /dev/kvm. libvirt's probe of QEMU then finds KVM that QEMU's user cannot use, and is repeated for
+    /// every call, which takes seconds. So such a host gets no KVM.
+    /// </summary>
+    private const string HideKvmOfRoot = """
+        if [ -c /dev/kvm ] && ! setpriv --reuid libvirt-qemu --regid libvirt-qemu --init-groups test -w /dev/kvm; then
+          install -m 600 /dev/null /run/no-kvm && mount --bind /run/no-kvm /dev/kvm || exit 1
+        fi
+        """;
+
     /// <summary>What the daemon has of its own; all but the last is on the host's disk.</summary>
     private static readonly IReadOnlyList<(string Folder, string Place)> Places =
     [
@@ -46,6 +56,7 @@ public sealed class LibvirtFiles(LabPaths paths)
         var mounts = Places.Select(p => $"mountpoint -q {p.Place} || mount --bind {disk}/{p.Folder} {p.Place} || exit 1\n");
         // A host's /run is its own, so the socket lies where the other hosts see it too.
         var link = $"mkdir -p /run/libvirt && ln -sf {SocketOf(paths, member.Name)} /run/libvirt/libvirt-sock || exit 1\n";
-        File.WriteAllText(Path.Combine(paths.Etc(member.Name), "start-libvirtd"), $"{string.Concat(mounts)}{link}exec libvirtd\n");
+        var script = $"{string.Concat(mounts)}{link}{HideKvmOfRoot}\nexec libvirtd\n";
+        File.WriteAllText(Path.Combine(paths.Etc(member.Name), "start-libvirtd"), script);
     }
 }
