@@ -2,8 +2,8 @@ namespace ActorHa.Core;
 
 /// <summary>
 /// Another host that seems to have failed, and why its fencing is not requested yet (docs/internals/architecture.md, "Why a silent host
-/// is not switched off at once"). The checks are in this order: reasons against any request, reasons against a request by this member, and reasons
-/// why this member may have missed its heartbeats.
+/// is not switched off at once"). The checks are in this order: reasons against any request, reasons against a request by this member,
+/// and reasons why this member may have missed its heartbeats.
 /// </summary>
 internal readonly struct SilentHost(ClusterState s, View v, MemberName host, HostState h, PeerView peer)
 {

@@ -36,7 +36,8 @@ internal static class ObserveRules
     /// <summary>After a restore a host must report before it is admitted. It claims no VM: protection begins with a search.</summary>
     public static Decision? ReportAfterRestore(ClusterState s, View v, Refusals no) =>
         s.IsPresentBoot(v) && s.Host(v.Self).Reported < s.Restored
-            ? Decision.Record("report", $"{v.Self} owns no VM: the cluster only observes", new HostReported(v.Self, s.Host(v.Self).Joined, []))
+            ? Decision.Record(
+                "report", $"{v.Self} owns no VM: the cluster only observes", new HostReported(v.Self, s.Host(v.Self).Joined, []))
             : null;
 
     /// <summary>A host that was gone has booted, or is heard again.</summary>
