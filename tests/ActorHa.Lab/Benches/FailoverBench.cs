@@ -20,6 +20,7 @@ public static class FailoverBench
     /// <summary>Measures.</summary>
     public static async Task<FailoverResult> RunAsync(RunningSite site, BenchOptions options, Func<Task>? beforeFault = null)
     {
+        await RunningSite.AwaitWarmUpAsync();
         var phases = new Dictionary<string, List<double>>();
         var began = System.Diagnostics.Stopwatch.GetTimestamp();
         for (var i = 1; i <= options.Runs; i++)

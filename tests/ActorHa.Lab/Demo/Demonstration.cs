@@ -52,6 +52,8 @@ public sealed class Demonstration(LabPaths paths, string driver, TextWriter outp
         Title("A site of two hosts, a witness and a chassis, on this machine");
         var site = await RunningSite.UpAsync(description with { HasNewSiteSettings = true }, paths, s => output.WriteLine($"  {s}"));
         Table(await site.StatusAsync("witness"));
+        await output.WriteLineAsync("  waiting a few seconds, because an agent that has just started is slower to fence");
+        await RunningSite.AwaitWarmUpAsync();
 
         Title("The power of applejack is pulled");
         var after = (await site.StatusAsync("rainbowdash"))!.Index;

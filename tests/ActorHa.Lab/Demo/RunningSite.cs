@@ -57,6 +57,12 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         return running;
     }
 
+    /// <summary>
+    /// Waits until the agents of a new site have heard each other for <c>suspect-after</c>. Before that, a member listens for another 2 s
+    /// before it powers a host off, so the failover would not be that of a site in operation.
+    /// </summary>
+    public static Task AwaitWarmUpAsync() => Task.Delay(Core.NewSiteSettings.SuspectAfter);
+
     /// <summary>Drills the watchdog of an empty host, and returns the result's text.</summary>
     /// <exception cref="LabException">It has not passed.</exception>
     private async Task<string> DrillWatchdogAsync(string host)
