@@ -131,14 +131,27 @@ public static class ZfsReplicaHosts
         var config = s.Config.Vms[vm];
         var reasons = Others(s, config, r).Where(host => s.Host(host).IsLiving).Select(host => WhyNot(s, config, r, host) + LossOn(host));
         var why = string.Concat(reasons.Where(reason => reason.Length > 0).Distinct().Select(reason => $"; {reason}"));
-        return $"waits for {r.Source}, which alone has its newest data{why}. {SilenceOf(s, r)}"
-            + $"Bring {r.Source} back to lose nothing, or {DrbdCopies.WayOut(vm, "HOST")}";
+        var wayOut = DrbdCopies.WayOut(vm, "HOST");
+        var advice = JoinAdvice(s, r) is { } join
+            ? $"{join}. Once it is off, {wayOut}"
+            : $"{SilenceOf(s, r)}Bring {r.Source} back to lose nothing, or {wayOut}";
+        return $"waits for {r.Source}, which alone has its newest data{why}. {advice}";
 
         string LossOn(MemberName host) => WhyNot(s, config, r, host) is not null && r.EndIn(s) is { At: { } at } end
             && r.On(host).Reported > end.Index && r.ReportOf(s, host)?.Snapshot is { } snapshot
             ? $" ({host} has the writes until {Time(snapshot.TakenAt)}, "
                 + $"and lacks at most {Spans.Rounded(snapshot.LossAt(at))})"
             : "";
+    }
+
+    /// <summary>
+    /// What a person can do about a source that has never joined; null = it has. It may be running, but no agent there can send the
+    /// VM, and the hypervisor allows no takeover from a node that is online.
+    /// </summary>
+    internal static string? JoinAdvice(ClusterState s, VmReplication r)
+    {
+        var isToJoin = s.Config.Hosts.ContainsKey(r.Source) && s.Host(r.Source).Joined == Incarnation.None;
+        return isToJoin ? $"{r.Source} has not joined the cluster: let it join, or switch it off" : null;
     }
 
     /// <summary>The loss is counted until the proof, which may come hours after the last write. An operator can tell from this.</summary>

@@ -58,7 +58,10 @@ internal static class ReplicaWarnings
         if (!s.Host(r.Source).IsLiving && StartDependencies.WhyWait(s, vm) is not null) return null;
         // Accepting a loss would not help.
         if (r.On(owner).Failed is { Step.Action: ReplicationAction.TakeOver } failed && v.SinceLearned(state.Since) >= Grace)
-            return $"waits until {owner} can prepare its replica, which is tried again: {failed.Reason}";
+        {
+            var advice = ZfsReplicaHosts.JoinAdvice(s, r) is { } join ? $". {join}" : "";
+            return $"waits until {owner} can prepare its replica, which is tried again: {failed.Reason}{advice}";
+        }
         var isUnderWay = r.StepOf(s, r.Source) is not null && (r.Source == v.Self || v.Peer(r.Source).IsHeard);
         return isUnderWay || v.SinceLearned(state.Since) < Grace ? null : ZfsReplicaHosts.WhyWait(s, vm, r);
     }

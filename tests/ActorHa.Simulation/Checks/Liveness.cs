@@ -15,45 +15,31 @@ public sealed class Liveness(WorldModel world, Plan plan)
     /// </summary>
     public const double Bound = 420;
 
-    /// <summary>Seconds within which a watchdog must have proven its host off, or a person is asked.</summary>
-    private const int WatchdogsTime = 60;
-
-    private const string Caretaker = "caretaker";
-    private readonly SimMember _core = world.Members[plan.Core];
-    private readonly SimMember[] _others = [.. plan.Others.Select(i => world.Members[i])];
+    private readonly HealedSite _site = new(world, plan);
     private readonly Dictionary<SimMember, BootId> _boots = [];
 
     /// <summary>Seconds until all was well; null = not reached.</summary>
     public double? Took { get; private set; }
 
-    /// <summary>The hosts that are not healed.</summary>
-    private SimMember[] Lost => plan.Fate == Fate.Healed ? [] : _others;
-
     /// <summary>Whether all is well now.</summary>
     internal bool IsWell => Missing() is null;
-
-    /// <summary>The healed hosts that are members, and have joined.</summary>
-    private SimMember[] Healed =>
-        [_core, .. world.Hosts.Where(m => m != _core && m is { IsConfigured: true, IsInstalled: true }).Except(Lost)];
-
-    /// <summary>Where the operator runs commands: at the witness, or else at a healed host.</summary>
-    private SimMember Admin => world.Admin.IsHost ? _core : world.Admin;
 
     /// <summary>Heals the core and waits; a breach of I6 is noted where the bound passes.</summary>
     public void Demand()
     {
         Heal();
-        foreach (var m in _others) _boots[m] = m.Machine.Boot;
+        foreach (var m in _site.Others) _boots[m] = m.Machine.Boot;
         var began = world.Time.Now;
         // Whoever waits does so by its own clock.
         var bound = Math.Ceiling(Bound / world.Members.Min(m => m.Machine.ClockRate));
+        var caretaker = new Caretaker(world, plan, _site);
         var seconds = 0;
         while (true)
         {
             while (Missing() is { } missing)
             {
                 if (seconds >= bound) { world.Audit.Breach("I6", $"after {bound} s: {missing}; {Refusals()}"); return; }
-                if (seconds % 5 == 0) TakeCare(seconds);
+                if (seconds % 5 == 0 && !plan.Unattended) caretaker.TakeCare(seconds);
                 world.Run(1);
                 seconds++;
             }
@@ -79,7 +65,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
 
     private void Heal()
     {
-        var (healed, others) = (Names(world.Members.Except(_others)), Names(_others));
+        var (healed, others) = (Names(world.Members.Except(_site.Others)), Names(_site.Others));
         world.Say("core", $"{healed} and the chassis are healed; {others}: {plan.Fate.ToString().ToLowerInvariant()}");
         world.Heal();
         world.Chassis.Heal();
@@ -97,7 +83,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             m.Machine.HangsAtStart.Clear();
             m.Machine.Unkillable.Clear();
             (m.Machine.StorageStalls, m.Machine.StorageMissing) = (false, false);
-            if (Lost.Contains(m)) continue;
+            if (_site.Lost.Contains(m)) continue;
             m.Machine.Thaw();
             m.Machine.PowerOn();
             if (m.MindStuck) m.CrashAgent(TimeSpan.FromMilliseconds(500));
@@ -105,8 +91,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
             JournalFaults.Upgrade(world, m);
         }
         // Isolated hosts still reach each other: the site is split.
-        if (plan.Fate == Fate.Isolated) world.Network.Separate(Lost);
-        foreach (var host in Lost)
+        if (plan.Fate == Fate.Isolated) world.Network.Separate(_site.Lost);
+        foreach (var host in _site.Lost)
         {
             switch (plan.Fate)
             {
@@ -127,165 +113,30 @@ public sealed class Liveness(WorldModel world, Plan plan)
         world.CutChassis(host.Name.Value);
     }
 
-    /// <summary>What a person would do who reads the alarms.</summary>
-    private void TakeCare(int seconds)
-    {
-        if (plan.Unattended) return;
-        var s = world.Journal.State;
-        foreach (var m in world.Members.Except(Lost))
-        {
-            if (!m.Machine.Powered) m.Machine.PowerOn();
-            // "this life was declared over: its VMs are killed; it needs a reboot"; or its shutdown has yet to come to its end.
-            else if (m.IsHost && s.Host(m.Name) is { Joined.Number: > 0 } h && (!h.IsLiving || h.Leaving) && h.Boot == m.Machine.Boot && m.Machine.Booted && m.Machine.Processes.Count == 0)
-            {
-                m.Machine.PowerOff(fence: false);
-                m.Machine.PowerOn();
-            }
-        }
-        if (s.ConfigNumber == 0) { Admin.Command(new ApplyConfig("text", "sha", plan.Variant.Config(), 0, Caretaker)); return; }
-        if (NeedsAllToJoin(s))
-            foreach (var host in world.Hosts.Where(host => host is { IsConfigured: true, IsInstalled: false })) host.Join();
-        foreach (var vm in world.Inventory.Destroyed.Where(vm => s.IsObserving || HasAlarm("vm-destroyed", vm)).ToList())
-            world.Inventory.Restore(vm);
-        if (s.IsObserving)
-        {
-            foreach (var host in s.Hosts.Keys.Where(host => s.Host(host).Fences >= s.Config.Policies.MaxFences))
-                Admin.Command(new ReleaseHost(host, Caretaker));
-            ObserveFaults.Protect(world, Admin, Caretaker);
-            return;
-        }
-        if (s.IsStopped && seconds >= 10) Admin.Command(new StartCluster(Caretaker));
-        if (s.Maintenance is not null) { Admin.Command(new SetMaintenance(false, null, Caretaker)); return; }
-        foreach (var (host, h) in s.Hosts)
-        {
-            if (h.Fences >= s.Config.Policies.MaxFences) Admin.Command(new ReleaseHost(host, Caretaker));
-            // "… is not protected: its VMs wait for it, or for a person": a watchdog may prove it sooner.
-            if (!h.IsClosed || !IsLost(host)) continue;
-            if ((h.Watchdog is null || seconds > WatchdogsTime) && (Arming.WhyNot(s, host).Length > 0 || AsksForAPerson(host)))
-            {
-                world.Member(host).Machine.PowerOff(fence: false);
-                _core.Command(new ConfirmFence(host, host.Value, Caretaker));
-            }
-        }
-        FollowTheAlarms(s);
-        foreach (var m in world.Members.Where(m => m.Machine.Runs)) m.Hypervisor.ResumeWhatPeopleLeftPaused();
-        foreach (var m in world.Members.Where(m => m.Machine.Runs)) SimStorage.AbortCopies(m);
-        // Whose disk was missing starts by itself once that is there.
-        bool StartsByItself(VmName vm) =>
-            s.Vm(vm) is { Wanted: true, GaveUpOn.IsEmpty: false } && _core.Machine.WaitForDisk.Contains(vm)
-            && s.Vm(vm).Waiting?.Contains("policy freeze", StringComparison.Ordinal) != true;
-        foreach (var vm in s.Config.Vms.Keys.Where(vm => !StartsByItself(vm)))
-            if (s.Vm(vm) is var v && (!v.Wanted || v.Waiting is { } why && (!why.StartsWith("waits for memory", StringComparison.Ordinal) || why.Contains("actorha vm start", StringComparison.Ordinal))) && !s.IsOwned(vm)) Admin.Command(new WantVm(vm, true, Caretaker));
-            else if (!v.Wanted) Admin.Command(new WantVm(vm, true, Caretaker));
-    }
-
-    /// <summary>Only protection, a restored journal and VMs that are new to the cluster wait for a host that has never joined.</summary>
-    private bool NeedsAllToJoin(ClusterState s) =>
-        s.IsObserving || s.Restored > 0 || s.Config.Vms.Keys.Any(vm => s.Vm(vm).Epoch == Epoch.None);
-
-    /// <summary>Alarms about searches and disks, each with the way out that it names.</summary>
-    private void FollowTheAlarms(ClusterState s)
-    {
-        bool Says(string words) => Told.Any(r => r.Alarm && r.Because.Contains(words, StringComparison.Ordinal));
-        foreach (var host in Lost)
-        {
-            if (Says($"{host.Name}, which was shut down") || Says($"ends it (actorha power off {host.Name})"))
-                _core.Command(new PowerHost(host.Name, false, true, Caretaker));
-            if (Says($"unplug it and run actorha fence confirm {host.Name}") && Arming.WhyNot(s, host.Name).Length > 0)
-            {
-                host.Machine.PowerOff(fence: false);
-                _core.Command(new ConfirmFence(host.Name, host.Name.Value, Caretaker));
-            }
-            if (Says("or switch the host off") || Says($"(or actorha power off {host.Name})")) host.Machine.PowerOff(fence: false);
-        }
-        // It was removed from the configuration while people ran it, and is theirs to shut down.
-        foreach (var vm in s.Vms.Keys.Except(s.Config.Vms.Keys).Where(vm => Says($": {vm} may write to it")))
-            foreach (var host in Healed.Where(host => host.Hypervisor.ProcessOf(vm) is { ByHand: true }))
-                WorldModel.EndVm(host, host.Hypervisor.ProcessOf(vm)!, byGuest: true);
-        foreach (var host in Healed)
-            foreach (var process in host.Machine.Processes.Where(p => !s.Vms.ContainsKey(p.Vm)).ToList())
-                if (Says($"the unmanaged guest {process.Vm} may write to it")) WorldModel.EndVm(host, process, byGuest: true);
-        foreach (var (vm, config) in s.Config.Vms)
-        {
-            // It was restored just as its definition changed. Another change makes the cluster accept the guest that is there.
-            if (HasAlarm("vm-destroyed", vm) && !world.Inventory.Destroyed.Contains(vm) && s.Vm(vm).Waiting is not null
-                && VmIdentity.Of(s, vm) is { } known && known != world.Inventory.IdentityOf(vm))
-            {
-                var vms = s.Config.Vms.SetItem(vm, config with { Definition = config.Definition + config.Definition });
-                Admin.Command(new ApplyConfig("text", "redefined", s.Config with { Vms = vms }, null, Caretaker));
-            }
-            if (Says($": {vm} may write to it") && !CorrectsASharedDisk(s, vm)) Admin.Command(new WantVm(vm, false, Caretaker));
-            if (Healed.SelectMany(m => m.Mind?.Refusals ?? [])
-                .Any(r => r.Because.Contains($"actorha vm move {vm} tries it all the same", StringComparison.Ordinal)))
-                Admin.Command(new MoveVm(vm, null, Caretaker));
-            if (Says($"then actorha vm start {vm})") || HasAlarm("vm-outside", vm)) Admin.Command(new WantVm(vm, true, Caretaker));
-            // With both hosts back, DRBD brings the copies together.
-            if (Lost.Length > 0 && Says($"actorha vm start {vm} --use-copy-on") && HasUsableCopy(_core, vm))
-                Admin.Command(new UseCopy(vm, _core.Name, Caretaker));
-            if (s.Vm(vm) is { IsReplicaUnknown: true } unknown && Says($"actorha vm start {vm} --use-copy-on"))
-                Admin.Command(new UseCopy(vm, unknown.Replication?.Source ?? _core.Name, Caretaker));
-            var hasChosenThatCopy = s.Vm(vm) is { Replication.Source: var source, Home: var home } && IsLost(source) && home == _core.Name;
-            if (Says($"{vm}: its configuration is on") && s.Vm(vm).Replication is { } r && !hasChosenThatCopy)
-                SimReplication.Of(world, vm)!.MoveByHand(world.Member(r.Source));
-            if (Says($"{vm}: its job to")) Admin.Command(ReplicationFaults.Discard(world, vm, Caretaker));
-            foreach (var host in Lost.Where(host => Says($"Bring {host.Name} back") && s.Host(host.Name).IsLiving))
-                _core.Command(new PowerHost(host.Name, false, true, Caretaker));
-            if (Says($"--allow-old-disks {vm})"))
-                Admin.Command(new ApplyConfig("text", "old", s.Config, null, Caretaker) { AllowOldDisks = [vm] });
-        }
-    }
-
-    /// <summary>A VM whose definition has a disk that this one writes to gets a disk of its own.</summary>
-    private bool CorrectsASharedDisk(ClusterState s, VmName writer)
-    {
-        IEnumerable<string> RealNames(VmConfig vm) => world.Storage.DisksOf(vm.Definition).Names.Select(SimStorage.RealName);
-        foreach (var (vm, config) in s.Config.Vms)
-        {
-            if (vm == writer || s.Vm(vm).Active || !RealNames(config).Intersect(RealNames(s.Config.Vms[writer])).Any()) continue;
-            var vms = s.Config.Vms.SetItem(vm, config with { Definition = SimStorage.Definition([$"own{s.ConfigNumber}"]) });
-            Admin.Command(new ApplyConfig("text", "corrected", s.Config with { Vms = vms }, null, Caretaker) { AllowOldDisks = [vm] });
-            return true;
-        }
-        return false;
-    }
-    /// <summary>What the hosts say that are healed whatever the fate is.</summary>
-    private IEnumerable<Refusal> Told => world.Hosts.Except(_others).SelectMany(m => m.Mind?.Refusals ?? []);
-
-    private bool HasUsableCopy(SimMember host, VmName vm) =>
-        host.Storage.FactsOf(world.Storage.Configured(vm)!).Replicas.All(copy => copy.IsUsable)
-        && SimReplication.Of(world, vm)?.PoolOf(host).Disks.Contains(null) != true;
-
-    private bool HasAlarm(string name, VmName vm) => Told.Any(r => r.Subject == vm.Value && r.Kind?.Name() == name);
-
-    private bool IsLost(MemberName host) => Array.Exists(Lost, m => m.Name == host);
-
-    private bool AsksForAPerson(MemberName host) => Told.Any(r =>
-        r.Subject == host.Value && r.Because.Contains($"for an operator (actorha fence confirm {host})", StringComparison.Ordinal));
-
     /// <summary>
     /// The host was reset by its watchdog since, or switched on by an order that came late: it is back whatever its fate was.
     /// </summary>
     private bool IsBack(SimMember m) =>
         m.Machine.Boot != _boots[m] && m.Machine.Runs && world.Journal.State.Host(m.Name) is { IsFit: true } h && h.Boot == m.Machine.Boot;
 
-    private string Back => Names(_others.Where(IsBack));
+    private string Back => Names(_site.Others.Where(IsBack));
 
-    private int ProvenOff => Lost.Count(host => !world.Journal.State.Host(host.Name).IsLiving);
+    private int ProvenOff => _site.Lost.Count(host => !world.Journal.State.Host(host.Name).IsLiving);
 
     /// <summary>Resets by watchdogs so far; that each was right is checked where it happens.</summary>
     private int Resets => world.Members.Sum(m => m.Watchdog.Resets);
 
     /// <summary>What the hosts that are not healed have written.</summary>
-    private int Acts => plan.Fate == Fate.Healed ? 0 : world.Journal.Entries.Count(e => IsLost(e.Who));
+    private int Acts => plan.Fate == Fate.Healed ? 0 : world.Journal.Entries.Count(e => _site.IsLost(e.Who));
 
     /// <summary>What is not well yet; null when all is.</summary>
     /// <param name="stays">All was well, and must be still; what an order that came late has stopped since is not missed.</param>
     private string? Missing(bool stays = false)
     {
         var s = world.Journal.State;
-        var hosts = Healed;
-        SimMember[] running = [.. hosts, .. Lost.Where(IsBack)];
-        foreach (var m in hosts.Append(Admin))
+        var hosts = _site.Healed;
+        SimMember[] running = [.. hosts, .. _site.Lost.Where(IsBack)];
+        foreach (var m in hosts.Append(_site.Admin))
         {
             if (m.Mind is not { } mind) return $"the agent of {m.Name} is down";
             if (mind.ReadOnly is { } why) return $"{m.Name} is read-only: {why}";
@@ -293,12 +144,12 @@ public sealed class Liveness(WorldModel world, Plan plan)
         if (s.Maintenance is not null) return "maintenance";
         if (s.IsStopped) return ClusterStop.Reason;
         if (world.Inventory.Destroyed.Count > 0) return $"{world.Inventory.Destroyed.Min()} was destroyed, and no alarm says so";
-        if (s.IsObserving) return $"observe mode: {string.Join("; ", ModeCommands.Obstacles(s, Admin.Mind!.View, world.Voters))}";
+        if (s.IsObserving) return $"observe mode: {string.Join("; ", ModeCommands.Obstacles(s, _site.Admin.Mind!.View, world.Voters))}";
         foreach (var m in hosts)
         {
             var h = s.Host(m.Name);
             if (!h.IsFit || h.Boot != m.Machine.Boot) return $"{m.Name} is not admitted";
-            if (h.Isolation is not null && Lost.Length == 0) return $"{m.Name} is still isolated";
+            if (h.Isolation is not null && _site.Lost.Length == 0) return $"{m.Name} is still isolated";
             if (m.Hypervisor.IsBusy) return $"the hypervisor of {m.Name} has a task";
             if (m.Machine.Processes.Find(p => !p.Guest.IsExecuting) is { } idle) return $"{idle.Vm} is {idle.Guest.State} on {m.Name}";
             if (m.Machine.Processes.Find(p => IsSurplus(m, p) || world.Audit.Responsibility.IsWronglyConfirmed(m.Machine)) is { } stray)
@@ -312,10 +163,10 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (stays && !v.Wanted) continue;
             if (s.OperationOf(vm) is { } operation && !stays) return $"{vm} is in {operation}";
             if (v.Active && v.MoveTo is null && running.Any(m => s.Owns(m.Name, vm) && m.Machine.Processes.Exists(p => IsIts(p, vm, v)))) continue;
-            if (world.Audit.Exempt(Exemption.DataOnLostHost, Lost.Length > 0 && !HasUsableCopy(_core, vm))) continue;
-            if (world.Audit.Exempt(Exemption.DataOnLostHost, v.Pin is { } pin && IsLost(pin.Host))) continue;
+            if (world.Audit.Exempt(Exemption.DataOnLostHost, _site.Lost.Length > 0 && !_site.HasUsableCopy(_site.Core, vm))) continue;
+            if (world.Audit.Exempt(Exemption.DataOnLostHost, v.Pin is { } pin && _site.IsLost(pin.Host))) continue;
             var allowed = UsableHosts(s, vm, running);
-            if (v.Replication is not null && allowed.Count == 0 && config.MayRunOn(_core.Name)) return $"{vm} waits for its data";
+            if (v.Replication is not null && allowed.Count == 0 && config.MayRunOn(_site.Core.Name)) return $"{vm} waits for its data";
             // Not marked for failover: it waits for its home, or for the host that took it when a restored journal was told where it runs.
             if (!config.Failover && (allowed.Count == 0 || (s.IsOwned(vm) && !running.Any(m => m.Name == v.Owner!.Host)))) continue;
             // A strict rule is a reason to wait, if it is recorded.
@@ -330,15 +181,16 @@ public sealed class Liveness(WorldModel world, Plan plan)
         var guests = world.Storage.Zfs.Guests;
         var mayHold = s.Vms.Values.Select(vm => vm.Replication).OfType<VmReplication>()
             .Any(r => r.Chosen is not null || r.Takeover is not null || r.Hosts.Values.Any(copy => copy.Outdated is not null));
-        if (!mayHold && guests.Find(guest => running.Any(host => guest.PoolOf(host).Hold is not null)) is { } stillHeld)
-            return $"the disks of {stillHeld.Vm} stay held";
+        var stillHeld = guests.Find(guest => running.Any(host => guest.PoolOf(host).Hold is not null));
+        // An outdated copy may have been kept a moment ago, and its hold ends only at the host's next look.
+        if (!stays && !mayHold && stillHeld is not null) return $"the disks of {stillHeld.Vm} stay held";
         var toAbsentHosts = world.Storage.Zfs.Guests.SelectMany(guest => guest.Jobs)
             .Where(job => s.Config.Hosts.ContainsKey(job.Target.Name) && s.Host(job.Target.Name).Joined == Incarnation.None);
         var held = s.Vms.Values.SelectMany(vm => vm.Replication?.HeldJobs ?? []).ToList();
         var awaitAJoin = !held.Except(toAbsentHosts.Select(job => job.Id)).Any();
-        if (Lost.Length == 0 && !stays && held.Count > 0 && !world.Audit.Exempt(Exemption.JobToAbsentHost, awaitAJoin))
+        if (_site.Lost.Length == 0 && !stays && held.Count > 0 && !world.Audit.Exempt(Exemption.JobToAbsentHost, awaitAJoin))
             return $"a job stays disabled: {string.Join(", ", held)}";
-        return NotEmptied(s, hosts) ?? (stays ? null : RuleLiveness.Broken(s, world.Audit, Told));
+        return NotEmptied(s, hosts) ?? (stays ? null : RuleLiveness.Broken(s, world.Audit, _site.Told));
     }
 
     /// <summary>A VM that is still on a host in standby, though it may move and another could take it.</summary>
@@ -361,7 +213,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
     {
         var s = world.Journal.State;
         if (s.Config.Vms[vm].Failover || s.Vm(vm).Search is not { } search) return false;
-        return Lost.Any(host => s.Host(host.Name).IsLiving && !search.Results.ContainsKey(host.Name));
+        return _site.Lost.Any(host => s.Host(host.Name).IsLiving && !search.Results.ContainsKey(host.Name));
     }
 
     /// <summary>A VM that was taken out is people's own: also where they had migrated it by hand before.</summary>
