@@ -11,6 +11,7 @@ namespace ActorHa.Agent.Procedures;
 internal static class ProcedureModule
 {
     private static readonly TimeSpan UpdateTimeout = TimeSpan.FromSeconds(20), SelfTestTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan CatchUpLimit = UpdateTimeout / 2;
 
     public static void Register(AgentContext agent, ApiServer server)
     {
@@ -19,15 +20,23 @@ internal static class ProcedureModule
         {
             Work = agent.Hypervisor,
         };
-        var updates = new HostRequestForwarder<UpdateRequest, UpdateStateDto>(
-            "update", self, UpdateTimeout, request => BlockingWork.RunAsync(() => updater.Answer(State(), request)));
+        var catchUp = new JournalCatchUp(agent.ReadModel, CatchUpLimit);
+        var updates = new HostRequestForwarder<UpdateRequest, UpdateStateDto>("update", self, UpdateTimeout, AnswerUpdateAsync);
         server.MapPost<UpdateRequest, UpdateStateDto>(
-            ApiContract.HostUpdate, request => updates.AskAsync(new(request.Host), updater.Sign(State(), request)));
+            ApiContract.HostUpdate,
+            request => updates.AskAsync(new(request.Host), updater.Sign(State(), request) with { JournalPosition = catchUp.Position }));
 
         var tests = new HostRequestForwarder<SelfTestRequest, SelfTestAnswerDto>(
-            "selftest", self, SelfTestTimeout, new SelfTestHost(agent).AnswerAsync);
-        server.MapPost<SelfTestRequest, SelfTestAnswerDto>(ApiContract.SelfTest, request => tests.AskAsync(new(request.Host), request));
+            "selftest", self, SelfTestTimeout, new SelfTestHost(agent, catchUp).AnswerAsync);
+        server.MapPost<SelfTestRequest, SelfTestAnswerDto>(
+            ApiContract.SelfTest, request => tests.AskAsync(new(request.Host), request with { JournalPosition = catchUp.Position }));
         agent.ClusterServices.AddRange([updates, tests]);
+
+        async Task<UpdateStateDto> AnswerUpdateAsync(UpdateRequest request)
+        {
+            await catchUp.WaitForAsync(request.JournalPosition);
+            return await BlockingWork.RunAsync(() => updater.Answer(State(), request));
+        }
 
         ClusterState State() => agent.ReadModel.Now?.State ?? ClusterState.Empty;
     }

@@ -10,7 +10,7 @@ namespace ActorHa.Agent.Procedures;
 /// A host's part in <c>actorha selftest</c>. A witness may ask too, because the requester chooses nothing but the storage: the guest's
 /// code and definition are fixed, and it has no network.
 /// </summary>
-internal sealed class SelfTestHost(AgentContext agent)
+internal sealed class SelfTestHost(AgentContext agent, JournalCatchUp catchUp)
 {
     /// <summary>Each request has a thread, which storage that hangs can hold for long.</summary>
     private const int MaxRequests = 4;
@@ -35,6 +35,7 @@ internal sealed class SelfTestHost(AgentContext agent)
         try
         {
             if (Interlocked.Increment(ref _requests) > MaxRequests) throw new BadCommandException("its storage does not answer");
+            await catchUp.WaitForAsync(request.JournalPosition);
             return await BlockingWork.RunAsync(() => Answer(request with { Operator = $"{PlainText.Short(request.Operator)} (selftest)" }));
         }
         finally

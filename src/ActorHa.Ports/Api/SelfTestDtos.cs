@@ -26,6 +26,10 @@ public sealed record SelfTestRequest(string Host, SelfTestAction Action, string 
 
     /// <summary>For <see cref="SelfTestAction.Fence"/>: the fence level to drill, from 0. Null only powers the host off.</summary>
     public int? Level { get; init; }
+
+    /// <summary>Between agents: how far the sender has read the journal. The host reads as far before it answers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? JournalPosition { get; init; }
 }
 
 /// <summary>The actions that a host performs for the self-test.</summary>

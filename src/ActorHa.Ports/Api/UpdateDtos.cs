@@ -10,6 +10,10 @@ public sealed record UpdateRequest(string Host, long Incarnation, UpdateAction A
 {
     /// <summary>Between agents: the hosts' signature.</summary>
     public string? Signature { get; init; }
+
+    /// <summary>Between agents: how far the sender has read the journal. The host reads as far before it answers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? JournalPosition { get; init; }
 }
 
 /// <summary>The actions that a host performs for an update.</summary>
