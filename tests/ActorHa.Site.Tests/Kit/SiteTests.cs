@@ -177,6 +177,10 @@ public abstract class SiteTests<TSite>(TSite site, ITestOutputHelper output) : I
         return JsonSerializer.Deserialize<ForecastDto>(answer.Text, ApiContract.Json)!;
     }
 
+    /// <summary>Whether a command's output says that the cluster accepted it. A refusal can name the key <c>accepted-risks</c>.</summary>
+    protected static bool IsAccepted(string output) =>
+        output.Split('\n').Any(line => line.StartsWith("accepted", StringComparison.Ordinal));
+
     protected Task UntilAsync(string what, Func<Task<bool>> condition) => Running.AwaitAsync(what, condition, Generous);
 
     /// <summary>It holds at every look during this time.</summary>

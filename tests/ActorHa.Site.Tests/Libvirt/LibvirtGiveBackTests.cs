@@ -14,7 +14,7 @@ public sealed class LibvirtGiveBackTests(ObservedLibvirtSite site, ITestOutputHe
     public async Task Domains_stay_visible_under_their_names_can_be_edited_and_come_back_without_their_first_host()
     {
         await AddDomainsAsync();
-        await UntilAsync("protection", async () => (await ActorhaAsync("protect --yes || true")).Contains("accepted"));
+        await UntilAsync("protection", async () => IsAccepted(await ActorhaAsync("protect --yes || true")));
         await ActorhaAsync("hook status");
         await UntilAsync("the cluster's definition", async () => (await OnAsync(Here, $"virsh dumpxml {Old} || true")).Contains("actorha"));
         await OnAsync(Here, $"virsh setmaxmem {Old} 48M --config");
@@ -28,7 +28,7 @@ public sealed class LibvirtGiveBackTests(ObservedLibvirtSite site, ITestOutputHe
         await ReleaseAsync("nw-win10");
         await UntilAsync("it to be given back", async () => (await ListAsync(There, "--autostart")).Contains(Win));
 
-        await UntilAsync("the way back", async () => (await ActorhaAsync("unprotect --yes || true")).Contains("accepted"));
+        await UntilAsync("the way back", async () => IsAccepted(await ActorhaAsync("unprotect --yes || true")));
         string[] all = [.. SiteFiles.Vms.Append(Old).Append(Win).Order()];
         await UntilAsync("all to be defined", async () => (await ListAsync(There, "--all --autostart")).SequenceEqual(all));
         Assert.Contains(">49152</memory>", await OnAsync(There, $"virsh dumpxml {Old}"));

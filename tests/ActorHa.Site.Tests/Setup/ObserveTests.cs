@@ -83,7 +83,7 @@ public abstract class ObserveTests<TSite>(TSite site, ITestOutputHelper output) 
 
     private async Task ProtectAsync()
     {
-        await UntilAsync("protection to be turned on", async () => (await ActorhaAsync("protect --yes || true")).Contains("accepted"));
+        await UntilAsync("protection to be turned on", async () => IsAccepted(await ActorhaAsync("protect --yes || true")));
         await UntilAsync("all to be protected and running", Running.IsReadyAsync);
     }
 
