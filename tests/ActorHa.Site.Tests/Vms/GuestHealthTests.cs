@@ -44,6 +44,8 @@ public abstract class GuestHealthTests<TSite>(TSite site, ITestOutputHelper outp
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
+    private string Image => Path.Combine(Site.Paths.Shared, "mail.img");
+
     [ServiceFact]
     public Task A_guest_that_panics_is_restarted() => RestartedAsync("panic", "crash", checks: 0);
 
@@ -96,7 +98,7 @@ public abstract class GuestHealthTests<TSite>(TSite site, ITestOutputHelper outp
     [ServiceFact]
     public Task A_VM_leaves_a_host_whose_storage_stalls_only_after_its_queued_writes_have_landed() => WithFailingDiskAsync(async disk =>
     {
-        await Site.ConfigureAsync($"{await File.ReadAllTextAsync(Site.Paths.ClusterConf)}cluster.vms.mail.health.storage-move-after = 5s\n");
+        await Site.ConfigureAsync($"{await ConfigWithSharedImageAsync()}cluster.vms.mail.health.storage-move-after = 5s\n");
         var index = await IndexAsync();
         await disk.StallAsync(true);
         async Task<bool> IsStuckAsync() =>
@@ -133,22 +135,26 @@ public abstract class GuestHealthTests<TSite>(TSite site, ITestOutputHelper outp
     }
 
     /// <summary>
-    /// The VM is started again, so that it opens its disk through applejack's new mount. The other host needs such a mount too, or its
-    /// local file would count as another disk.
+    /// Puts the VM's image behind a FUSE mount on both hosts. To ActorHa that is another disk, on a file system that is not known to be
+    /// shared. So the test takes the two steps that docs/storage.md gives for that: it declares the disk, and accepts it for the start.
     /// </summary>
     private async Task WithFailingDiskAsync(Func<FailingDisk, Task> play)
     {
-        await Site.MoveAsync("mail", "rainbowdash");
-        await UntilAsync("mail to answer", Running.IsReadyAsync);
-        var image = Path.Combine(Site.Paths.Shared, "mail.img");
-        await using (await FailingDisk.MountAsync(Lab, "rainbowdash", image))
-        await using (var disk = await FailingDisk.MountAsync(Lab, "applejack", image))
+        await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Stop, null, "test"));
+        await UntilAsync("mail to stop", async () => await Site.VmAsync("mail") is { State: VmState.Stopped });
+        await using (await FailingDisk.MountAsync(Lab, "rainbowdash", Image))
+        await using (var disk = await FailingDisk.MountAsync(Lab, "applejack", Image))
         {
+            await Site.ConfigureAsync(await ConfigWithSharedImageAsync());
+            await Site.CommandAsync(ApiContract.UseCopy, new UseCopyCommand("mail", "applejack", "test"));
             await Site.RestoreAsync();
             await play(disk);
         }
         await RenewAsync();
     }
+
+    private async Task<string> ConfigWithSharedImageAsync() =>
+        $"{await File.ReadAllTextAsync(Site.Paths.ClusterConf)}cluster.vms.mail.shared-devices = [\"{Image}\"]\n";
 
     private async Task<double> FaultAsync(string fault)
     {
