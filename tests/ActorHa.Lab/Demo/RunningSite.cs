@@ -231,11 +231,15 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         }
         catch (LabException e)
         {
-            var last = await StatusAsync(Third) ?? await StatusAsync("rainbowdash");
+            var members = (await lab.StatusAsync()).Hosts.Select(host => host.Name).ToList();
+            var last = await StatusAsync(Third);
+            foreach (var member in members) last ??= await StatusAsync(member);
             var vms = string.Join(", ", last?.Vms.Select(v => $"{v.Name} {v.State} {v.Host} {v.Reason}") ?? []);
             var alarms = string.Join("; ", last?.Alarms.Select(a => a.Because) ?? []);
             var failure = await LastFailureAsync(last?.Index ?? 0);
-            var why = await WhyNotReadyAsync() ?? "the site is ready";
+            // The tutorials' sites have other hosts and guests than the ones that readiness asks for.
+            var isUsualSite = members.Contains("applejack");
+            var why = isUsualSite ? await WhyNotReadyAsync() ?? "the site is ready" : last?.WhyUnhealthy() ?? "no member names a problem";
             throw new LabException(
                 $"{e.Message} ({why}; journal at {last?.Index}; {vms}; {failure}{alarms}; logs in {paths.Dir}/hosts/*/log)", e);
         }

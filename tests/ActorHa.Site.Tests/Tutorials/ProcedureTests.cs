@@ -59,11 +59,23 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
         Assert.Contains(Notices(), notice => $"{notice["body"]}".Contains("actorha fence confirm pve1"));
         await AwaitMailAsync("pve2");
 
-        await Lab.AskAsync("cord", "pve1", "in");
-        await AwaitHealthAsync();
+        await ReconnectAsync();
         await StepAsync("pve2", "actorha vm move VM pve1");
         await AwaitMailAsync("pve1");
         await AssertViewsAgreeAsync("pve1", GuestProtection.Protected);
+    }
+
+    /// <summary>A power-off command that was under way at the confirmation may switch pve1 off once more, as the page says.</summary>
+    private async Task ReconnectAsync()
+    {
+        await Lab.AskAsync("cord", "pve1", "in");
+        await Site.AwaitAsync("pve1 to be healthy, or off again", IsHealthyOrOffAsync, Generous);
+        if (await IsOffAsync()) Say((await Lab.PowerOnAsync("pve1")).Text);
+        await AwaitHealthAsync();
+
+        async Task<bool> IsOffAsync() => !(await Lab.StatusAsync())["pve1"].Power;
+
+        async Task<bool> IsHealthyOrOffAsync() => await IsOffAsync() || (await Site.StatusAsync("pve1"))?.IsHealthy() == true;
     }
 
     private async Task RestartAgentAsync()
