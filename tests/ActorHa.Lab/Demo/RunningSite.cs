@@ -231,18 +231,25 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         }
         catch (LabException e)
         {
-            var members = (await lab.StatusAsync()).Hosts.Select(host => host.Name).ToList();
-            var last = await StatusAsync(Third);
-            foreach (var member in members) last ??= await StatusAsync(member);
-            var vms = string.Join(", ", last?.Vms.Select(v => $"{v.Name} {v.State} {v.Host} {v.Reason}") ?? []);
-            var alarms = string.Join("; ", last?.Alarms.Select(a => a.Because) ?? []);
-            var failure = await LastFailureAsync(last?.Index ?? 0);
-            // The tutorials' sites have other hosts and guests than the ones that readiness asks for.
-            var isUsualSite = members.Contains("applejack");
-            var why = isUsualSite ? await WhyNotReadyAsync() ?? "the site is ready" : last?.WhyUnhealthy() ?? "no member names a problem";
-            throw new LabException(
-                $"{e.Message} ({why}; journal at {last?.Index}; {vms}; {failure}{alarms}; logs in {paths.Dir}/hosts/*/log)", e);
+            throw new LabException($"{e.Message} ({await DescribeStateAsync()})", e);
         }
+    }
+
+    /// <summary>The state of the site, for the message of a timeout.</summary>
+    private async Task<string> DescribeStateAsync()
+    {
+        var members = (await lab.StatusAsync()).Hosts.Select(host => host.Name).ToList();
+        var last = await StatusAsync(Third);
+        foreach (var member in members) last ??= await StatusAsync(member);
+        var vms = string.Join(", ", last?.Vms.Select(v => $"{v.Name} {v.State} {v.Host} {v.Reason}") ?? []);
+        var alarms = string.Join("; ", last?.Alarms.Select(a => a.Because) ?? []);
+        var failure = await LastFailureAsync(last?.Index ?? 0);
+
+        // WhyNotReadyAsync asks for applejack and its guests, which the sites of the tutorials do not have.
+        var canJudgeReadiness = members.Contains("applejack");
+        var why = canJudgeReadiness ? await WhyNotReadyAsync() : last?.WhyUnhealthy();
+        return $"{why ?? "no member reports a problem"}; journal at {last?.Index}; {vms}; {failure}{alarms}; "
+            + $"logs in {paths.Dir}/hosts/*/log";
     }
 
     /// <summary>Why a VM failed last, by the journal's newest entries; empty when none did.</summary>
