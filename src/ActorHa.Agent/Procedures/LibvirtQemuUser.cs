@@ -1,5 +1,3 @@
-using System.Xml.Linq;
-
 namespace ActorHa.Agent.Procedures;
 
 /// <summary>
@@ -9,15 +7,7 @@ namespace ActorHa.Agent.Procedures;
 internal sealed record LibvirtQemuUser(string UserId, string GroupId)
 {
     /// <summary>Null if libvirt does not answer, or names no user.</summary>
-    public static LibvirtQemuUser? Find()
-    {
-        if (LocalProgramRunner.TryText("virsh", "capabilities") is not { } capabilities) return null;
-        var labels =
-            from model in XElement.Parse(capabilities).Descendants("secmodel")
-            where model.Element("model")?.Value == "dac"
-            select model.Element("baselabel")?.Value;
-        return labels.FirstOrDefault()?.Split(':') is [var user, var group] ? new(user.TrimStart('+'), group.TrimStart('+')) : null;
-    }
+    public static LibvirtQemuUser? Find() => LibvirtCapabilities.Read()?.QemuUser;
 
     /// <summary>Runs a program as root, and if that fails, as QEMU's user.</summary>
     public static byte[] RunAsRootOrUser(params string[] words)

@@ -31,7 +31,8 @@ internal sealed class QemuTestGuest(bool usesLibvirt) : ITestGuest
     {
         if (ImagePath(storage) is { } image) CreateImage(image);
         else CreateVolume(storage);
-        var (disk, hasKvm) = (DiskPath(storage), File.Exists("/dev/kvm"));
+        var disk = DiskPath(storage);
+        var hasKvm = usesLibvirt ? LibvirtCapabilities.Read() is { HasKvm: true } : File.Exists("/dev/kvm");
         return usesLibvirt
             ? $"driver = libvirt, definition = {ConfigEdits.Scalar(Domain(disk, hasKvm))}"
             : $"driver = qemu, memory = 64M, definition = {ConfigEdits.List(Arguments(disk, hasKvm))}";
