@@ -65,13 +65,21 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         await cluster.WaitAsync(StepTimeout, status => Vm(status, TestGuest.Name) is null ? "the guest is not configured" : null);
         var began = _clock.GetTimestamp();
         await cluster.OrderAsync(ApiContract.Vm, new VmCommand(TestGuest.Name, VmAction.Start, null, cluster.Call.Terminal.Operator));
-        _host = await _guest.WaitForWriteAsync(StepTimeout, (_, _) => true);
+        _host = await _guest.WaitForWriteAsync(StepTimeout, (_, _) => true, ThrowIfFailedEverywhere);
         await FinishAsync(step, _clock.GetElapsedTime(began));
         if (!plan.IsReplicated) return;
 
         step.HasPassed = false;
         await cluster.WaitAsync(StepTimeout, WhyNoReplica);
         step.HasPassed = true;
+    }
+
+    /// <summary>The cluster would go on trying to start the guest, but the test need not wait for that.</summary>
+    private static void ThrowIfFailedEverywhere(StatusDto status)
+    {
+        var failures = status.Alarms.Where(alarm => alarm.Name == "vm-failed");
+        if (failures.Any(alarm => alarm.Because.StartsWith($"{TestGuest.Name} ", StringComparison.Ordinal)))
+            throw new ProcedureException($"no host could start the guest (actorha history --vm {TestGuest.Name})");
     }
 
     private static string? WhyNoReplica(StatusDto status) =>

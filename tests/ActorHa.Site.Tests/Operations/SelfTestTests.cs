@@ -9,10 +9,12 @@ namespace ActorHa.Site.Tests;
 [Trait("Length", "Long")]
 public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests(output)
 {
+    private const string Image = $"{SelfTestRequest.Guest}.img";
+
     private string OnShare => $"selftest --yes --storage {Paths.Shared}";
 
     [SiteFact("libvirtd")]
-    public async Task With_libvirt_the_self_test_passes_and_then_fails_for_a_local_disk_and_for_a_device_that_ignores_it()
+    public async Task With_libvirt_the_self_test_passes_and_then_fails_for_unusable_storage_and_for_a_device_that_ignores_it()
     {
         var before = await PrepareAsync("libvirt");
         Assert.Contains("applejack runs", await Terminal.RefusedAsync("witness", OnShare));
@@ -31,6 +33,13 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
 
         foreach (var host in Hosts) await Terminal.ShellAsync(host, "mkdir /var/lib/local");
         Assert.Contains("FAILED", await Terminal.RefusedAsync("witness", "selftest --yes --storage /var/lib/local --host rainbowdash"));
+        await AssertCleanAsync(before);
+
+        // QEMU's user cannot enter this directory.
+        await Terminal.ShellAsync("applejack", $"install -d -m 700 {Paths.Shared}/of-root");
+        var failed = await Terminal.RefusedAsync("witness", $"{OnShare}/of-root --host rainbowdash");
+        Assert.Contains("no host could start the guest", failed);
+        Assert.Contains("Permission denied", await Terminal.RunAsync("witness", $"history --vm {SelfTestRequest.Guest}"));
         await AssertCleanAsync(before);
 
         await Lab.ChassisAsync("ignores-set", "on");
@@ -94,6 +103,8 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
     private async Task<long> PrepareAsync(string hypervisor, string device = "modular-server", string moreKeys = "")
     {
         await BootAsync(hypervisor, device);
+        // The shared folder outlasts a site, so it may have the disk of a test that has failed.
+        foreach (var image in Directory.GetFiles(Paths.Shared, Image, SearchOption.AllDirectories)) File.Delete(image);
         await ProtectAsync(moreKeys);
         await AwaitHealthAsync();
         return (await Site.StatusAsync("witness"))!.Index;
@@ -112,7 +123,7 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
     {
         await AwaitHealthAsync();
         await AssertGuestsUndisturbedAsync(before);
-        foreach (var image in (string[])[$"{SelfTestRequest.Guest}.img", "vm-*-disk-0.raw"])
+        foreach (var image in (string[])[Image, "vm-*-disk-0.raw"])
             Assert.Empty(Directory.GetFiles(Paths.Dir, image, SearchOption.AllDirectories));
         await Site.AwaitAsync("the test guest to be gone", IsGoneAsync, Generous);
 
