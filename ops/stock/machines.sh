@@ -15,7 +15,7 @@ slowdown=4
 slow_clock=usr/local/lib/slow-clock.so
 
 # The last four only save time. With random addresses, QEMU would translate the code of every new process again.
-kernel_parameters='console=ttyS0 nohibernate norandmaps init_on_alloc=0 mitigations=off cryptomgr.notests'
+kernel_parameters='console=ttyS0 norandmaps init_on_alloc=0 mitigations=off cryptomgr.notests'
 
 member_packages=(systemd-sysv procps openssh-server etcd-server etcd-client ipmitool)
 # Not grub-pc, whose installation would look for this machine's disks.

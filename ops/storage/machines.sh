@@ -65,7 +65,7 @@ power_on() {
   daemon "$dir/power" taskset -c $((number[$1] % $(nproc))) unshare --pid --fork --kill-child sh -c '"$@"; exit' sh \
     env TMPDIR=/dev/shm "$image/root/usr/bin/linux.uml" mem=1536M "uml_dir=$dir" "umid=$1" "ubd0=$dir/disk" \
     "eth0=tuntap,$1,02:00:00:00:00:${number[$1]}" "hostfs=$lab/outside" con=null con0=null,fd:1 \
-    root=/dev/ubda rw "systemd.hostname=$1" net.ifnames=0 nohibernate systemd.show_status=0
+    root=/dev/ubda rw "systemd.hostname=$1" net.ifnames=0 systemd.show_status=0
 }
 
 cut_off() {

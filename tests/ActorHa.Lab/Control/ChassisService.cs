@@ -35,6 +35,7 @@ public sealed class ChassisService : IAsyncDisposable
     public ChassisService(SiteDescription site, IReadOnlyList<IBlade> blades, ChassisSettings settings, string bootsFile, Action<string> say)
     {
         (_site, _blades, _bootsFile, _say) = (site, blades, bootsFile, say);
+        _faults.Delay = TimeSpan.FromMilliseconds(site.DeviceDelayMs);
         // As a device that has been booted before: one that forgets its boots then shows fewer than it did.
         if (!File.Exists(bootsFile)) File.WriteAllText(bootsFile, "6");
         settings.Changed += Apply;
@@ -120,7 +121,7 @@ public sealed class ChassisService : IAsyncDisposable
             case "lies": _faults.Lies = on; break;
             case "odd-reading": _faults.OddReading = number; break;
             case "odd-presence": _faults.OddPresence = number; break;
-            case "delay": _faults.Delay = time; break;
+            case "delay": _faults.Delay = TimeSpan.FromMilliseconds(number ?? _site.DeviceDelayMs); break;
             case "off-latency": _faults.OffLatency = time; break;
             case "late": _faults.Late = time; break;
             case "flicker": _faults.Flicker = time; break;

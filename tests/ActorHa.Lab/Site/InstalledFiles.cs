@@ -20,6 +20,7 @@ public sealed class InstalledFiles(SiteDescription site, LabPaths paths)
         Directory.CreateDirectory(own);
         // A member with a Debian of its own gets only the drop-ins; a test may install the rest.
         if (site.Root is { } root) File.WriteAllText(Path.Combine(paths.Etc(member.Name), "root"), root);
+        if (site.OffersSleep) File.WriteAllText(Path.Combine(paths.Etc(member.Name), "power-state"), "freeze mem disk\n");
         var isPackaged = site is { Unconfigured: true, Root: null };
         if (!isPackaged) Configure(member, own);
         var unitFolder = Directory.CreateDirectory(isPackaged ? Path.Combine(paths.Etc(member.Name), "packaged") : units).FullName;

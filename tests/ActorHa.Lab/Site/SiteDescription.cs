@@ -99,6 +99,12 @@ public sealed record SiteDescription
     /// <summary>How long a host's firmware takes at each boot except the first, in seconds.</summary>
     public int FirmwareSeconds { get; init; }
 
+    /// <summary>How long the fence devices need for each request, in ms, unless the fault <c>delay</c> is set.</summary>
+    public int DeviceDelayMs { get; init; }
+
+    /// <summary>The kernels of members with a <see cref="Root"/> offer suspend and hibernation, as a stock kernel does.</summary>
+    public bool OffersSleep { get; init; }
+
     /// <summary>The round trip of the witness's <see cref="DistantLine"/>, in ms; 0 = the witness is on the switch.</summary>
     public int WitnessRoundTripMs { get; init; }
 

@@ -38,6 +38,7 @@ mount --bind -o ro proc/sys proc/sys
 mount --bind run/boot_id proc/sys/kernel/random/boot_id
 mount -t sysfs -o ro sysfs sys
 mount -t cgroup2 cgroup2 sys/fs/cgroup
+[ ! -e "$LAB_HOME/etc/power-state" ] || mount --bind -o ro "$LAB_HOME/etc/power-state" sys/power/state
 # A host with a BMC has the UUID that its BMC reports.
 if [ -d "$LAB_HOME/etc/sys/class" ]; then
   cp -r "$LAB_HOME/etc/sys/class" run/lab/class

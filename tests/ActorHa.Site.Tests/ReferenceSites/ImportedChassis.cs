@@ -23,9 +23,6 @@ internal sealed class ImportedChassis(SiteMachines machines) : ProxmoxNodes(mach
 
     public const string Page = "import.md";
 
-    /// <summary>With snippets, the package of 0.6.0 can be set up here too.</summary>
-    protected override string LocalContent => $"{base.LocalContent},snippets";
-
     protected override string StorageName => "san";
 
     protected override string StorageSection => "dir: san\n\tpath /mnt/san\n\tshared 1\n\tcontent images\n";

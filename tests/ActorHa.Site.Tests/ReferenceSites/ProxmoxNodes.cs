@@ -16,9 +16,6 @@ internal abstract class ProxmoxNodes(SiteMachines machines) : ReferenceSite(mach
     /// <summary>Its section of <c>storage.cfg</c>.</summary>
     protected abstract string StorageSection { get; }
 
-    /// <summary>What the storage <c>local</c> allows.</summary>
-    protected virtual string LocalContent => "iso,images";
-
     /// <summary>The folder that the stand-in's nodes share.</summary>
     protected string Store => $"{Machines.Shared}/store";
 
@@ -72,7 +69,8 @@ internal abstract class ProxmoxNodes(SiteMachines machines) : ReferenceSite(mach
         var programs = $"{Machines.Shared}/programs";
         await SiteMachines.RunAsync(copy, programs, DotNet, StandIn);
         foreach (var host in SiteMachines.Hosts) Node(host).Install($"{Machines.Shared}/{host}");
-        var local = $"dir: local\n\tpath /var/lib/vz\n\tcontent {LocalContent}\n";
+        // As after an installation, this storage allows no snippets.
+        const string local = "dir: local\n\tpath /var/lib/vz\n\tcontent iso,images\n";
         await File.WriteAllTextAsync($"{Store}/tree/storage.cfg", $"{local}\n{StorageSection}");
         await Machines.InstallOnHostsAsync($"openssh-client qemu-utils {morePackages}");
         await Machines.OnHostsAsync($"""

@@ -11,12 +11,20 @@ public abstract class ReferenceSiteTests(ITestOutputHelper output, string pageNa
     /// <summary>Real firmware takes longer. This is enough for the others to see that a host has fallen silent.</summary>
     private const int FirmwareSeconds = 8;
 
+    /// <summary>Older BMCs, and plugs on weak wireless, need this long for each request.</summary>
+    private const int DeviceDelayMs = 1000;
+
     private protected SiteMachines Machines => new(Paths, Console, Shared);
 
     private protected abstract ReferenceSite Reference { get; }
 
-    protected override SiteDescription Description =>
-        Reference.Describe(base.Description with { FirmwareSeconds = FirmwareSeconds, UnwatchedDisks = SiteFiles.Vms });
+    protected override SiteDescription Description => Reference.Describe(base.Description with
+    {
+        FirmwareSeconds = FirmwareSeconds,
+        DeviceDelayMs = DeviceDelayMs,
+        OffersSleep = true,
+        UnwatchedDisks = SiteFiles.Vms,
+    });
 
     protected override async Task PrepareMachinesAsync()
     {
