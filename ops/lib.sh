@@ -7,6 +7,8 @@ artifacts=$repository/artifacts/bin
 # half the processor time of a process that runs for a minute.
 for_short_runs=(DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=800)
 for_compiler=("${for_short_runs[@]}" DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=4000000)
+# For the build of an earlier release, whose packages cannot be changed. Before 0.8.0, an advisory on one of them stops that build.
+for_releases=(NuGetAudit=false)
 
 # fail SENTENCE: one line that says what to do, then the end.
 fail() {
@@ -203,7 +205,7 @@ package_at() {
   if [ ! -e "$tree.deb" ]; then
     mkdir -p "$tree"
     git -C "$repository" archive "$1" | tar -x -C "$tree"
-    mv "$("$tree/ops/package")" "$tree.deb" || fail "$1 does not build"
+    mv "$(env "${for_releases[@]}" "$tree/ops/package")" "$tree.deb" || fail "$1 does not build"
     rm -rf "$tree"
   fi
   printf '%s\n' "$tree.deb"
