@@ -1,5 +1,5 @@
-using ActorHa.Agent.Os;
 using ActorHa.Core;
+using ActorHa.Setup.Checks;
 
 namespace ActorHa.Agent.Tests;
 

@@ -87,8 +87,10 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
             DashboardPort = choices.HasDashboard ? DashboardSettings.UsualPort : null,
             Peers = [.. members.Where(member => member != choices.Self)],
         };
-        var findings = MachineChecks.OfSetup(machine).Where(finding => finding.Check != FenceChecks.SleepName);
+        var findings = MachineChecks.OfSetup(machine).Where(finding => !IsFixedByPlan(finding));
         RemainingSetupSteps.Print(terminal, "Problems on this machine:", findings.Concat(choices.DeviceFaults));
+
+        bool IsFixedByPlan(FindingDto finding) => choices.DisablesSleep && finding.Check == FenceChecks.SleepName;
     }
 
     /// <summary>A person may correct a password for as long as its device fails.</summary>

@@ -35,7 +35,7 @@ internal static class InitPlanText
     {
         if (choices.InstallsHook) yield return "Once protected, a hook makes Proxmox VE ask before starting a VM.";
         if (choices.HasDashboard) yield return $"Each member serves a read-only dashboard on port {DashboardSettings.UsualPort}.";
-        if (choices.DisablesSleep) yield return "Sleep is disabled on each host.";
+        if (choices.DisablesSleep) yield return "Sleep will be disabled on each host.";
         if (choices.Plan.NfsServers is [_, ..] servers)
             yield return $"The hosts get SSH keys to drop locks on {string.Join(" and ", servers)}.";
         yield return InitNotifyQuestion.Describe(choices.Plan.Config, isProxmox: Directory.Exists(host.At("/etc/pve/nodes")));

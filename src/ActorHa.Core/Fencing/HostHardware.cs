@@ -88,10 +88,12 @@ public static class HardwareRules
     {
         if (!Uses(s.Config, host)) return null;
         if (s.Host(host).Hardware is not { } hardware) return "it has not described its hardware yet";
-        return hardware.HasBattery && SmartPlugLevel(s.Config, host) is not null
-            ? "it has a battery, so a smart plug cannot stop it"
-            : null;
+        return WhyUnfit(s.Config, host, hardware);
     }
+
+    /// <summary>Why the host's devices cannot stop such a machine; null = they can.</summary>
+    public static string? WhyUnfit(ClusterConfig config, MemberName host, HostHardware hardware) =>
+        hardware.HasBattery && SmartPlugLevel(config, host) is not null ? "it has a battery, so a smart plug cannot stop it" : null;
 
     /// <summary>Whether this host has a drill, and a UUID by which its replacement would be noticed.</summary>
     private static bool IdentifiesDrills(ClusterState s, View v)

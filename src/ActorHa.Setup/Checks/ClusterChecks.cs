@@ -109,8 +109,9 @@ public static class ClusterChecks
             var checks = c.Reports.SelectMany(member => member.Report.Checks).Where(check => check.Host == host.Name);
             var trouble = c.Status.Observing ? checks.FirstOrDefault(check => !check.Ready)?.Detail : WhyUnprotected(host);
             var own = c.Reports.Where(member => member.Name == host.Name).SelectMany(member => member.Report.Findings ?? []);
-            // The host's own finding about sleep reports the same problem, and includes the fix.
-            if (!c.Status.Observing && own.Any(finding => finding.Check == FenceChecks.SleepName)) trouble = null;
+            // The host's own finding about sleep or a battery reports the same problem, and includes the fix.
+            var isReported = own.Any(finding => finding.Check is FenceChecks.SleepName or FenceChecks.BatteryName);
+            if (!c.Status.Observing && isReported) trouble = null;
             if (config.Fencing.IsEmpty)
                 yield return new(
                     "fencing", host.Name, true, "it has no fence device", $"set cluster.hosts.{host.Name}.fencing (docs/fencing.md)");

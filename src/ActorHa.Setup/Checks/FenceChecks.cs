@@ -12,6 +12,9 @@ public static class FenceChecks
     /// <summary>The name of the findings about sleep.</summary>
     public const string SleepName = "sleep";
 
+    /// <summary>The name of the finding about a battery behind a smart plug.</summary>
+    public const string BatteryName = "battery";
+
     /// <summary>The programs of the fence devices that are not installed.</summary>
     public static IEnumerable<string> MissingAgents(LocalMachine host, ClusterConfig config) => config.Devices.Values
         .Select(device => MissingProgram(host, device))
@@ -46,20 +49,14 @@ public static class FenceChecks
 
     internal static IEnumerable<FindingDto> Sleep(CheckedMachine machine)
     {
-        var root = machine.Host.At("/");
-        if (SleepCheck.Unmasked(root) is [_, ..] targets)
-            yield return machine.Serious(
-                SleepName, "it can be suspended, so it cannot be fenced", $"systemctl mask {string.Join(' ', targets)}");
-        if (SleepCheck.CanHibernate(root))
-            yield return machine.Serious(SleepName, "its kernel can hibernate, so it cannot be fenced", HowToStopHibernation(machine));
+        if (SleepCheck.Unmasked(machine.Host.At("/")) is [_, ..] targets)
+            yield return machine.Serious(SleepName, "it can sleep, so it cannot be fenced", $"systemctl mask {string.Join(' ', targets)}");
     }
 
-    /// <summary>Proxmox VE on ZFS with UEFI boots with systemd-boot, which has a file of its own.</summary>
-    private static string HowToStopHibernation(CheckedMachine machine)
+    internal static IEnumerable<FindingDto> Battery(CheckedMachine machine)
     {
-        var isSystemdBoot = machine.Read("/proc/cmdline").Contains(@"initrd=\EFI\proxmox", StringComparison.Ordinal);
-        return isSystemdBoot
-            ? "add nohibernate to the line in /etc/kernel/cmdline, run proxmox-boot-tool refresh, and reboot"
-            : "add nohibernate to GRUB_CMDLINE_LINUX in /etc/default/grub, run update-grub, and reboot";
+        var hardware = MachineHardware.Read(machine.Host.At("/sys"));
+        if (HardwareRules.WhyUnfit(machine.Config, machine.Name, hardware) is { } why)
+            yield return machine.Serious(BatteryName, why, "remove the battery or the UPS behind the plug, and reboot");
     }
 }

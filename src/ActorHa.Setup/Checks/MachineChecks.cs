@@ -123,6 +123,6 @@ public static class MachineChecks
     public static IReadOnlyList<FindingDto> OfSetup(CheckedMachine machine) =>
     [
         .. FirewallChecks.Run(machine), .. FenceChecks.Agents(machine), .. FenceChecks.Passwords(machine),
-        .. machine.IsHost ? FenceChecks.Sleep(machine) : [], .. StorageChecks.DataInMemory(machine),
+        .. machine.IsHost ? FenceChecks.Sleep(machine) : [], .. FenceChecks.Battery(machine), .. StorageChecks.DataInMemory(machine),
     ];
 }

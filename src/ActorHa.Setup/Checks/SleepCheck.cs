@@ -2,7 +2,7 @@ namespace ActorHa.Setup.Checks;
 
 /// <summary>
 /// Checks whether this host can be suspended or hibernated. Such a host is not protected: its fence device reports power off, its VMs fail
-/// over, and they run twice when the host resumes.
+/// over, and they run twice when the host resumes. Masked targets are enough against both, because only root can get past them.
 /// </summary>
 public static class SleepCheck
 {
@@ -29,26 +29,16 @@ public static class SleepCheck
     public static IReadOnlyList<string> Unmasked(string root) =>
         Words(root, "sys/power/state").Length == 0 ? [] : [.. Targets.Where(target => !IsMasked(root, target))];
 
-    /// <summary>Whether the kernel offers hibernation. With nohibernate, "disk" is also missing from /sys/power/state.</summary>
-    public static bool CanHibernate(string root) =>
-        Words(root, "sys/power/state").Contains("disk")
-        && !Words(root, "proc/cmdline").Contains("nohibernate")
-        && !Words(root, "sys/power/disk").Contains("[disabled]");
-
     private static SleepCheckResult Judge(string root)
     {
         if (!Directory.Exists(Path.Combine(root, "sys/kernel")))
             return new SleepCheckResult(true, "it is unknown whether this host can sleep: there is no /sys");
         var state = Words(root, "sys/power/state");
         if (state.Length == 0) return new SleepCheckResult(false, "the kernel knows no sleep state");
-        var faults = new List<string>();
-        if (CanHibernate(root)) faults.Add("the kernel can hibernate (add nohibernate to its command line, and reboot)");
         var open = Unmasked(root);
-        if (open.Count > 0) faults.Add($"not masked: {string.Join(", ", open)} (systemctl mask {string.Join(' ', open)})");
-        return faults.Count > 0
-            ? new SleepCheckResult(true, string.Join("; ", faults))
-            : new SleepCheckResult(
-                false, $"sleep targets are masked and the kernel does not hibernate (it offers {string.Join(' ', state)})");
+        return open.Count > 0
+            ? new SleepCheckResult(true, $"not masked: {string.Join(", ", open)} (systemctl mask {string.Join(' ', open)})")
+            : new SleepCheckResult(false, $"sleep targets are masked (the kernel offers {string.Join(' ', state)})");
     }
 
     private static string[] Words(string root, string path)

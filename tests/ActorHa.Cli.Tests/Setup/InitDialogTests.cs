@@ -64,6 +64,23 @@ public sealed class InitDialogTests : IDisposable
         Assert.All(caveats, caveat => Assert.Equal(2, plan.Split(caveat).Length));
     }
 
+    [Theory]
+    [InlineData("yes", true)]
+    [InlineData("no", false)]
+    public async Task The_plan_either_disables_sleep_or_says_that_this_host_cannot_be_fenced(string answer, bool disables)
+    {
+        _machine.With("/sys/power/state", "freeze mem disk\n");
+        var terminal = Terminal(new StringReader($"{Ipmi}{Password}\ny\n"));
+        await new InitDialog(terminal, new() { DisableSleep = answer }, new InitAnswers(terminal, asks: true) { Network = _network })
+        {
+            Obstacles = _ => [],
+            TryDevices = (_, _, _) => Task.FromResult<IReadOnlyList<FindingDto>>([]),
+        }.RunAsync();
+
+        Assert.Equal(disables, _said.ToString().Contains("Sleep will be disabled"));
+        Assert.Equal(!disables, _said.ToString().Contains("it can sleep, so it cannot be fenced"));
+    }
+
     [Fact]
     public async Task The_rules_for_the_firewall_include_the_cable()
     {

@@ -100,15 +100,26 @@ public sealed class SetupChecksTests : IDisposable
         Assert.Empty(Find(config, "witness"));
     }
 
-    [Theory]
-    [InlineData("BOOT_IMAGE=/vmlinuz", "update-grub, and reboot")]
-    [InlineData(@"initrd=\EFI\proxmox\6.8\initrd.img", "proxmox-boot-tool refresh, and reboot")]
-    public void Masked_sleep_counts_at_once_and_hibernation_needs_a_reboot(string commandLine, string fix)
+    [Fact]
+    public void The_masks_are_all_that_a_host_needs_against_suspend_and_hibernation()
     {
-        _machine.With("/sys/power/state", "freeze mem disk\n").With("/proc/cmdline", commandLine);
+        _machine.With("/sys/power/state", "freeze mem disk\n");
         Assert.Empty(Find(name: "witness"));
-        foreach (var target in Find()[0].Fix.Split(' ')[2..]) _machine.With($"/etc/systemd/system/{target}", "");
-        Assert.EndsWith(fix, Assert.Single(Find()).Fix);
+        foreach (var target in Assert.Single(Find()).Fix.Split(' ')[2..]) _machine.With($"/etc/systemd/system/{target}", "");
+        Assert.Empty(Find());
+    }
+
+    [Fact]
+    public void A_battery_is_named_only_behind_a_smart_plug()
+    {
+        const string plug = """
+            cluster.devices.plug { driver = shelly, address = 192.0.2.21, mac = "02:50:4c:55:47:01" }
+            cluster.hosts.applejack.fencing = [ { device = plug, plug = 0 } ]
+            """;
+        Assert.Empty(Find($"{Config}\n{plug}"));
+        _machine.With("/sys/class/power_supply/BAT0/type", "Battery\n");
+        Assert.Empty(Find());
+        Assert.Equal(FenceChecks.BatteryName, Assert.Single(Find($"{Config}\n{plug}")).Check);
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class DarkTests(ShippedSite site, ITestOutputHelper output) : Site
     }
 
     [SiteFact]
-    public async Task Case_54_a_host_that_can_hibernate_is_not_protected_and_says_so()
+    public async Task Case_54_a_host_whose_sleep_is_not_masked_is_not_protected_and_says_so()
     {
         var power = Path.Combine(Site.Paths.Etc("applejack"), "power-state");
         await File.WriteAllTextAsync(power, "freeze mem disk\n");

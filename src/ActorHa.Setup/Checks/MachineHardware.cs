@@ -1,6 +1,6 @@
 using ActorHa.Core;
 
-namespace ActorHa.Agent.Os;
+namespace ActorHa.Setup.Checks;
 
 /// <summary>Reads what the firmware says about this machine.</summary>
 public static class MachineHardware
