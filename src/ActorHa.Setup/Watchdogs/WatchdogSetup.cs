@@ -127,7 +127,7 @@ public sealed class WatchdogSetup(LocalMachine host)
         if (failure is null && Devices.Count > before) return;
         throw new SetupException(
             $"{driver} finds no watchdog{(failure is null ? "" : $" ({failure})")}, so nothing was set up: "
-            + "enable the watchdog in the firmware, or name another driver with --driver");
+            + "name another driver with --driver, and leave the firmware's boot watchdog off (docs/watchdog.md)");
     }
 
     /// <summary>A driver that is built into the kernel may have no module in sysfs.</summary>
