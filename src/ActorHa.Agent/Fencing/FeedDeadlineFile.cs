@@ -12,6 +12,12 @@ public sealed class FeedDeadlineFile
     /// <summary>Changes with the meaning of the fields, because the next agent may have another version.</summary>
     private const string Format = "1";
 
+    /// <summary>
+    /// The same fields, for an order with <see cref="WatchdogOrder.FirmwareCountsTwice"/>. An agent before 0.8.0 ignores such a file,
+    /// and must: it would set the whole timeout.
+    /// </summary>
+    private const string FormatOfTwoExpiries = "2";
+
     private readonly string _path;
     private readonly BootId _boot;
 
@@ -57,12 +63,14 @@ public sealed class FeedDeadlineFile
         return order.Mode != WatchdogMode.Feed
             || order.Until < stored.Until
             || order.Timeout != stored.Timeout
+            || order.FirmwareCountsTwice != stored.FirmwareCountsTwice
             || order.Config?.Device != stored.Config?.Device;
     }
 
     private bool TryWrite(WatchdogOrder order, WatchdogConfig config)
     {
-        var fields = $"{Format} {_boot} {config.Device} {config.ForceSoftdog} {config.NeedsNowayout} {config.Timeout.Ticks} "
+        var format = order.FirmwareCountsTwice ? FormatOfTwoExpiries : Format;
+        var fields = $"{format} {_boot} {config.Device} {config.ForceSoftdog} {config.NeedsNowayout} {config.Timeout.Ticks} "
             + $"{order.Timeout.Ticks} {order.Until.Ticks}";
         try
         {
@@ -92,11 +100,15 @@ public sealed class FeedDeadlineFile
     {
         if (text.Split('\n') is not [var fields, var checksum, ""]) return null;
         if (checksum != Checksum(fields)) return null;
-        if (fields.Split(' ') is not [Format, var boot, var device, var softdog, var nowayout, var configured, var timeout, var until])
+        if (fields.Split(' ') is not [var format, var boot, var device, var softdog, var nowayout, var configured, var timeout, var until])
             return null;
+        if (format is not (Format or FormatOfTwoExpiries)) return null;
         if (boot != _boot.ToString()) return null;
         var config = new WatchdogConfig(device, new(long.Parse(configured)), bool.Parse(softdog), bool.Parse(nowayout));
-        return new(WatchdogMode.Feed, config, new(long.Parse(timeout)), new(long.Parse(until)), "the previous agent's deadline");
+        return new(WatchdogMode.Feed, config, new(long.Parse(timeout)), new(long.Parse(until)), "the previous agent's deadline")
+        {
+            FirmwareCountsTwice = format == FormatOfTwoExpiries,
+        };
     }
 
     private static string Checksum(string fields)

@@ -21,6 +21,10 @@ public sealed class WatchdogController(
     private string? _path;
     private WatchdogFacts? _facts;
     private bool _isChecked;
+
+    /// <summary>What the timeout and the report allow for. Only <see cref="Open"/> changes it, so that both always agree.</summary>
+    private int _expiries = 1;
+
     private bool _isTimeoutSet;
     private bool _isExtended;
     private string? _fault;
@@ -37,7 +41,7 @@ public sealed class WatchdogController(
         {
             switch (o.Mode)
             {
-                case WatchdogMode.Hold or WatchdogMode.Feed when o.Config is { } config && !_isChecked:
+                case WatchdogMode.Hold or WatchdogMode.Feed when o.Config is { } config && !IsCheckedFor(o):
                     Open(o, config);
                     break;
                 case WatchdogMode.Hold when _device is { } device && _fault is not null:
@@ -98,6 +102,8 @@ public sealed class WatchdogController(
         Forget();
     }
 
+    private bool IsCheckedFor(WatchdogOrder o) => _isChecked && _expiries == WatchdogExpiries.Of(_facts!.Identity, o.FirmwareCountsTwice);
+
     private void Open(WatchdogOrder o, WatchdogConfig config)
     {
         if (_device is null)
@@ -105,12 +111,13 @@ public sealed class WatchdogController(
             if (now() < _retryAt) return;
             if (!Begin(config, facts => MayOpen(config, facts))) return;
         }
-        (_isChecked, _isExtended, _fault) = (true, false, null);
-        if (Refusal(config, _facts!) is { } why) { Fault(why); return; }
-        var (set, runs) = (DeviceTime(o), ExpiriesUntilReset(_facts!));
+        (_isChecked, _isTimeoutSet, _isExtended, _fault) = (true, false, false, null);
+        _expiries = WatchdogExpiries.Of(_facts!.Identity, o.FirmwareCountsTwice);
+        if (Refusal(config, _facts) is { } why) { Fault(why); return; }
+        var (set, runs) = (DeviceTime(o), _expiries);
         string[] parts =
         [
-            $"{_path} ({_facts!.Identity})",
+            $"{_path} ({_facts.Identity})",
             runs == 1 ? $"{set.TotalSeconds:0} s" : $"{set.TotalSeconds:0} s, which must run out {runs} times",
             .. _facts.Nowayout ? Array.Empty<string>() : ["can be disabled"],
         ];
@@ -215,14 +222,7 @@ public sealed class WatchdogController(
     /// <summary>
     /// The timeout to set on the device. An order carries the total time until the reset, which may span several expiries.
     /// </summary>
-    private TimeSpan DeviceTime(WatchdogOrder o) => TimeSpan.FromSeconds(Math.Floor(o.Timeout.TotalSeconds / ExpiriesUntilReset(_facts!)));
-
-    /// <summary>
-    /// How often the timer must expire before it resets the host. Intel's TCO timer only notes the first expiry: with 10 s it was seen to
-    /// leave a host alive for 17 s after its last feeding.
-    /// </summary>
-    private static int ExpiriesUntilReset(WatchdogFacts facts) =>
-        facts.Identity.StartsWith("iTCO", StringComparison.OrdinalIgnoreCase) ? 2 : 1;
+    private TimeSpan DeviceTime(WatchdogOrder o) => TimeSpan.FromSeconds(Math.Floor(o.Timeout.TotalSeconds / _expiries));
 
     private static string? Refusal(WatchdogConfig config, WatchdogFacts facts) => facts switch
     {

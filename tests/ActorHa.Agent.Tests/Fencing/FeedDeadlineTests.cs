@@ -39,6 +39,16 @@ public sealed class FeedDeadlineTests : IDisposable
         }
     }
 
+    [Fact]
+    public void The_next_agent_inherits_that_the_timer_counts_twice_in_a_format_that_older_agents_ignore()
+    {
+        using var agent = StartAgent();
+        agent.Hold(FeedUntil(165) with { FirmwareCountsTwice = true });
+
+        Assert.True(Inherited!.FirmwareCountsTwice);
+        Assert.StartsWith("2 ", File.ReadAllText(StoredFile));
+    }
+
     [Theory]
     [InlineData(WatchdogMode.Starve)]
     [InlineData(WatchdogMode.Release)]

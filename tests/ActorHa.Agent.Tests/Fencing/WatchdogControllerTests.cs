@@ -92,6 +92,20 @@ public sealed class WatchdogControllerTests : IDisposable
     }
 
     [Theory]
+    [InlineData("wdat_wdt", 5)]
+    [InlineData("i6300ESB", 10)]
+    public void Only_the_timer_of_the_firmware_is_set_to_half_when_the_order_says_that_it_counts_twice(string identity, int set)
+    {
+        _device.Facts = _device.Facts with { Identity = identity };
+        Assert.Equal(Sec(10), Turn(WatchdogMode.Hold).Set);
+
+        _order = _order with { FirmwareCountsTwice = true };
+        var report = _hand.Step();
+
+        Assert.Equal((Sec(10), Sec(set), Sec(set)), (report.Timeout, report.Set, _device.ReadTimeout()));
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void The_report_says_whether_the_device_stays_open(bool staysOpen)

@@ -24,7 +24,7 @@ public sealed class JournalLeaves
         new VmWritesStopped(Mail, new(I(1), DateTimeOffset.UnixEpoch)),
         new WatchdogDrillBegan(A, I(1), B, RunOf(B), RunOf(A), "operator"),
         new WatchdogLeftUnfed(A, new("/dev/watchdog0", "iTCO_wdt", Sec(10), Sec(20), ["mac"])), new WatchdogDrillTimed(A, Sec(19.5)),
-        new WatchdogDrillEnded(A, WatchdogDrillOutcome.Passed), new WatchdogDrillVoided(A),
+        new WatchdogDrillEnded(A, WatchdogDrillOutcome.Passed), new WatchdogDrillVoided(A), new WatchdogDrillRepeated(A),
         new WatchdogArmed(A, I(1), Sec(10), Sec(6), "iTCO_wdt"), new WatchdogDisarmed(A, I(1), "no VM is here"), new FenceHalfProven(E(5), A, I(1), AProof),
         new VmAssigned(Mail, B, I(1), E(9)), new VmStarting(Mail, E(1), I(1), RunOf(A)), new VmStopping(Mail, E(1), RunOf(A), "operator"), new VmActive(Mail, E(1), 42),
         new VmFailed(Mail, E(1), "killed"), new VmTriedAgain(Mail, 2), new VmSteady(Mail, E(1)), new VmReleased(Mail, E(1), true),

@@ -34,6 +34,9 @@ public sealed record Watchdogs(WatchdogLevel Level, bool Nowayout = true, int Ch
     /// <summary>At one site in seven, the first host's timer was never drilled, and resets nothing.</summary>
     public bool HasUndrilledTimer => Chips % 7 == 0;
 
+    /// <summary>At one site in three, the timers are the firmware's, and the last host's must run out twice.</summary>
+    public bool AreOfFirmware => Chips % 3 == 2;
+
     /// <summary>Draws them: one site in four has them.</summary>
     public static Watchdogs? Draw(Random own) => own.Next(12) switch
     {
@@ -58,6 +61,12 @@ public sealed record Watchdogs(WatchdogLevel Level, bool Nowayout = true, int Ch
     public void Prepare(WorldModel world)
     {
         foreach (var host in world.Hosts) host.Watchdog.StaysOpen = StaysOpen;
+        if (AreOfFirmware)
+        {
+            foreach (var host in world.Hosts) host.Watchdog.Identity = WatchdogExpiries.FirmwareIdentity;
+            world.Hosts[^1].Watchdog.Expiries = 2;
+        }
+
         if (HasUndrilledTimer) (world.Hosts[0].Watchdog.IsDrilled, world.Hosts[0].Watchdog.Broken) = (false, true);
         foreach (var m in world.Members) m.Watchdog.ChipRate = 1 + (((m.Number == 0 ? Chips : Chips / 9) % 9 - 4) / 1000.0);
     }

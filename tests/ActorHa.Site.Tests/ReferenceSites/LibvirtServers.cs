@@ -13,7 +13,7 @@ internal sealed class LibvirtServers(SiteMachines machines) : ReferenceSite(mach
     public override async Task PrepareAsync()
     {
         await Machines.InstallOnHostsAsync("");
-        await Machines.AddWatchdogsAsync();
+        await Machines.AddWatchdogsAsync(expiries: 1);
         await Machines.MountNfsAsync("/srv/vms", new ChassisDescription().Password);
     }
 

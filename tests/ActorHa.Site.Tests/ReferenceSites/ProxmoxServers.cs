@@ -24,7 +24,7 @@ internal sealed class ProxmoxServers(SiteMachines machines) : ProxmoxNodes(machi
 
     public override async Task PrepareAsync()
     {
-        await Machines.AddWatchdogsAsync();
+        await Machines.AddWatchdogsAsync(expiries: 2);
         await Machines.MountNfsAsync(Mount, new ChassisDescription().Password);
         await StartNodesAsync();
         await CreateGuestsAsync();

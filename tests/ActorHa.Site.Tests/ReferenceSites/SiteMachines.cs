@@ -40,12 +40,16 @@ internal sealed record SiteMachines(LabPaths Paths, MemberConsole Console, strin
         string.Join('\n', await Task.WhenAll(Hosts.Select(host => Console.ShellAsync(host, "cat /var/mail/* 2>/dev/null || true"))));
 
     /// <summary>Gives each host a watchdog whose driver is loaded, but not set up.</summary>
-    public async Task AddWatchdogsAsync()
+    /// <param name="expiries">How often its timer must run out before it resets the host.</param>
+    public async Task AddWatchdogsAsync(int expiries)
     {
         var sources = $"{ReleasedVersion.Repository}/tests/ActorHa.Site.Tests/ReferenceSites/Hardware";
         await RunAsync("""cc -static -O -o "$2/watchdog" "$1/watchdog.c"; cp "$1/install-watchdog.sh" "$2" """, sources, Shared);
         foreach (var host in Hosts)
-            await Console.ShellAsync(host, $"sh {Shared}/install-watchdog.sh {Shared}/watchdog {LabWatchdog.SocketOf(Paths.Home(host))}");
+        {
+            var timer = LabWatchdog.SocketOf(Paths.Home(host));
+            await Console.ShellAsync(host, $"sh {Shared}/install-watchdog.sh {Shared}/watchdog {timer} {expiries}");
+        }
     }
 
     /// <summary>

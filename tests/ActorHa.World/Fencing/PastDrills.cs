@@ -17,9 +17,9 @@ internal static class PastDrills
     {
         if (HardwareRules.SmartPlugLevel(s.Config, host) is not null) yield return new SmartPlugsDrilled(host, Arming.Fingerprint(s, host));
         if (s.Config.Hosts[host].Watchdog is not { Device: var device, Timeout: var timeout }) yield break;
-        if (!world.Member(host).Watchdog.IsDrilled) yield break;
+        if (world.Member(host).Watchdog is not { IsDrilled: true } chip) yield break;
         yield return new WatchdogDrillBegan(host, s.Host(host).Joined, world.Admin.Name, world.Admin.Run, s.Agents[host], "operator");
-        yield return new WatchdogLeftUnfed(host, new(device, SimWatchdog.Identity, timeout, timeout, s.Host(host).Macs));
+        yield return new WatchdogLeftUnfed(host, new(device, chip.Identity, timeout / chip.Expiries, timeout, s.Host(host).Macs));
         yield return new WatchdogDrillTimed(host, timeout);
         yield return new WatchdogDrillEnded(host, WatchdogDrillOutcome.Passed);
     }

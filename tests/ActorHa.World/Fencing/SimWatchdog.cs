@@ -12,8 +12,6 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     /// <summary>Time between two turns of the hand: that of the agent's thread.</summary>
     public static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(250);
 
-    internal const string Identity = "simulated chip";
-
     private static readonly TimeSpan LookToAct = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(10);
     private WatchdogOrder _order = WatchdogOrder.Nothing;
@@ -24,6 +22,7 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     private WatchdogReport _said = WatchdogReport.Closed;
     private Instant? _due;
     private TimeSpan _timeout;
+    private int _allowedExpiries = 1;
     private Instant? _awaited;
     private TimeSpan? _leftAsleep;
     private bool _open;
@@ -32,6 +31,12 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
 
     /// <summary>Speed of the chip's clock against the world's.</summary>
     public double ChipRate { get; set; } = 1;
+
+    /// <summary>Its driver's name for it.</summary>
+    public string Identity { get; set; } = "simulated chip";
+
+    /// <summary>How often it must run out before it resets the host. Intel's TCO timer needs 2, also when ACPI describes it.</summary>
+    public int Expiries { get; set; } = 1;
 
     /// <summary>It has passed a drill before the run begins.</summary>
     public bool IsDrilled { get; set; } = true;
@@ -131,10 +136,12 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
                 Act(life, () =>
                 {
                     if (Refuses) { Say(new WatchdogReport(WatchdogCondition.Failed, TimeSpan.Zero, "the driver refuses")); return; }
-                    (_open, _timeout) = (true, o.Timeout);
+                    _allowedExpiries = WatchdogExpiries.Of(Identity, o.FirmwareCountsTwice);
+                    (_open, _timeout) = (true, o.Timeout / _allowedExpiries);
                     Feed();
-                    Say(new(WatchdogCondition.Live, _timeout, $"{o.Config?.Device}, {_timeout.TotalSeconds:0} s")
+                    Say(new(WatchdogCondition.Live, o.Timeout, $"{o.Config?.Device}, {_timeout.TotalSeconds:0} s")
                     {
+                        Set = _timeout,
                         Releases = o.Releases,
                         Device = o.Config?.Device ?? "",
                         Identity = Identity,
@@ -158,7 +165,9 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
         }
     }
 
-    private bool IsSetFor(WatchdogOrder order) => _open && order.Believe(_said).Condition == WatchdogCondition.Live;
+    private bool IsSetFor(WatchdogOrder order) => _open
+        && order.Believe(_said).Condition == WatchdogCondition.Live
+        && _allowedExpiries == WatchdogExpiries.Of(Identity, order.FirmwareCountsTwice);
 
     private void KeepIdle()
     {
@@ -192,7 +201,7 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
 
     private void Feed()
     {
-        _due = world.Time.Now + (_timeout / ChipRate);
+        _due = world.Time.Now + (_timeout * Expiries / ChipRate);
         if (_awaited is null || _due < _awaited) Await();
     }
 

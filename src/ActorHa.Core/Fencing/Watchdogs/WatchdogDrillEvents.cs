@@ -7,7 +7,7 @@ namespace ActorHa.Core;
 /// <param name="Observer">The member that measures the time.</param>
 /// <param name="ObserverRun">Its agent process; another one would not know when the feeding stopped.</param>
 /// <param name="HostRun">The host's agent process; its end would feed the timer once more.</param>
-/// <param name="Index">The entry that began it.</param>
+/// <param name="Index">The entry that began or repeated it.</param>
 public sealed record WatchdogDrill(Incarnation Incarnation, MemberName Observer, AgentRun ObserverRun, AgentRun HostRun, long Index)
 {
     /// <summary>The timer that is no longer fed; null while it still is.</summary>
@@ -18,6 +18,10 @@ public sealed record WatchdogDrill(Incarnation Incarnation, MemberName Observer,
 
     /// <summary>From that entry to the host's last sign of life; null while it is not silent.</summary>
     public TimeSpan? SilentAfter { get; init; }
+
+    /// <summary>The host has outlived one expiry of its timer, which is now drilled for two.</summary>
+    [Since("0.8.0")]
+    public bool IsRepeated { get; init; }
 }
 
 /// <summary>What a drill has tested. Its result says nothing about any other timer.</summary>
@@ -79,6 +83,22 @@ public sealed record WatchdogDrillTimed(MemberName Host, TimeSpan SilentAfter) :
     public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).WatchdogDrill is { Timer: not null } drill
         ? s.With(Host, h => h with { WatchdogDrill = drill with { SilentAfter = SilentAfter } })
         : s;
+}
+
+/// <summary>
+/// The host has outlived its timer, which may count twice. The drill begins again with half the timeout, and the timer is no proof unless
+/// it passes that. An older agent would arm such a timer with the whole timeout, and is kept out by this event.
+/// </summary>
+[Since("0.8.0")]
+public sealed record WatchdogDrillRepeated(MemberName Host) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index)
+    {
+        if (s.Host(Host).WatchdogDrill is not { Timer: not null } drill) return s;
+        var repeated = drill with { Index = index, Timer = null, Unfed = 0, SilentAfter = null, IsRepeated = true };
+        return s.With(Host, h => h with { WatchdogDrill = repeated, WatchdogDrilled = null });
+    }
 }
 
 /// <summary>A watchdog drill is over.</summary>

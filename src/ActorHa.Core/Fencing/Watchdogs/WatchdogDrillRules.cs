@@ -50,7 +50,7 @@ internal static class WatchdogDrillRules
             if (WhySpoiled(s, host, h, drill) is { } spoiled) return Abort(host, spoiled);
             if (h.Joined > drill.Incarnation) return AfterBoot(s, v, host, h, drill, no);
             if (host == v.Self && OnTheHost(s, v, drill) is { } own) return own;
-            if (drill.Observer == v.Self && Measure(v, host, drill) is { } measured) return measured;
+            if (drill.Observer == v.Self && Measure(s, v, host, drill) is { } measured) return measured;
             if (drill.Timer is null && v.SinceLearned(drill.Index) > StartsWithin)
                 return Abort(host, "it has not opened its watchdog within a minute");
             if (v.SinceLearned(drill.Index) > DrillRules.Patience)
@@ -99,8 +99,10 @@ internal static class WatchdogDrillRules
         if (v.Watchdog.Condition == WatchdogCondition.Failed) return Abort(v.Self, v.Watchdog.Detail);
         if (VmProcesses.AnyHere(s, v)) return Abort(v.Self, "a VM may be running on it");
         if (WhyNeeded(s, v, v.Self) is { } needed) return Abort(v.Self, needed);
-        if (drill.Timer is { } unfed) return v.SinceLearned(drill.Unfed) > Limit(unfed) ? Late(v.Self, unfed) : null;
+        if (drill.Timer is { } unfed) return v.SinceLearned(drill.Unfed) > Limit(unfed) ? Late(s, v.Self, unfed) : null;
         if (v.Watchdog.Condition != WatchdogCondition.Live) return null;
+        // A report from before the repetition names the whole timeout. A reset after twice the half would then pass for one expiry.
+        if (!IsSetAsOrdered(s, v)) return null;
         var timer = new DrilledTimer(v.Watchdog.Device, v.Watchdog.Identity, v.Watchdog.Set, v.Watchdog.Timeout, s.Host(v.Self).Macs);
         if (!WatchdogProtection.IsConfigured(s, v.Self, timer))
             return Abort(v.Self, $"its watchdog still runs with earlier settings ({v.Watchdog.Detail}): repeat the drill, or reboot it");
@@ -110,12 +112,18 @@ internal static class WatchdogDrillRules
             new WatchdogLeftUnfed(v.Self, timer));
     }
 
-    private static Decision? Measure(View v, MemberName host, WatchdogDrill drill)
+    private static bool IsSetAsOrdered(ClusterState s, View v)
+    {
+        var expiries = WatchdogExpiries.Of(v.Watchdog.Identity, WatchdogExpiries.FirmwareCountsTwice(s.Host(v.Self)));
+        return v.Watchdog.Timeout == v.Watchdog.Set * expiries;
+    }
+
+    private static Decision? Measure(ClusterState s, View v, MemberName host, WatchdogDrill drill)
     {
         if (drill.Timer is not { } timer) return null;
         var (peer, unfed) = (v.Peer(host), v.Learned.Of(drill.Unfed, v.Now));
         // Also after a silence, which was then only the network's.
-        if (peer.HeardAt - unfed > Limit(timer)) return Late(host, timer);
+        if (peer.HeardAt - unfed > Limit(timer)) return Late(s, host, timer);
         if (drill.SilentAfter is not null || !HasFallenSilent(v, peer, unfed + Limit(timer))) return null;
         // An entry that was learned late, or heartbeats that were missed, would make the time seem shorter.
         if (v.LateAt > v.Learned.Of(drill.Index, v.Now) || !(v.HearsSince <= unfed))
@@ -153,11 +161,21 @@ internal static class WatchdogDrillRules
 
     private static TimeSpan Limit(DrilledTimer timer) => (timer.ResetsWithin * (1 + WatchdogTiming.Drift)) + LaterBy;
 
-    private static Decision Late(MemberName host, DrilledTimer timer) => Decision.Record(
-        "watchdog-drill-ended",
-        $"watchdog drill of {host}: failed: it was still running {Limit(timer).TotalSeconds:0.0} s after its last feeding; "
-        + "its watchdog is no proof until it passes a drill (actorha alarm watchdog)",
-        new WatchdogDrillEnded(host, WatchdogDrillOutcome.Late));
+    /// <summary>The host has outlived its timer. That fails the drill, unless the timer may count twice.</summary>
+    private static Decision Late(ClusterState s, MemberName host, DrilledTimer timer)
+    {
+        var late = $"was still running {Limit(timer).TotalSeconds:0.0} s after its last feeding";
+        var repeated = new WatchdogDrillRepeated(host);
+        if (WatchdogExpiries.MayCountTwice(timer) && s.AllRead(repeated))
+            return Decision.Record(
+                "watchdog-drill-repeated",
+                $"{host} {late}: its timer may count twice, so the drill begins again with half the timeout",
+                repeated);
+        return Decision.Record(
+            "watchdog-drill-ended",
+            $"watchdog drill of {host}: failed: it {late}; its watchdog is no proof until it passes a drill (actorha alarm watchdog)",
+            new WatchdogDrillEnded(host, WatchdogDrillOutcome.Late));
+    }
 
     private static Decision Abort(MemberName host, string why) => Decision.Record(
         "watchdog-drill-ended",

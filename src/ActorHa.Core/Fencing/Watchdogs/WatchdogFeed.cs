@@ -33,6 +33,9 @@ public sealed record WatchdogOrder(WatchdogMode Mode, WatchdogConfig? Config, Ti
     public static readonly WatchdogOrder Nothing = new(
         WatchdogMode.Leave, null, TimeSpan.Zero, default, "the journal has not been read yet");
 
+    /// <summary>A timer of the driver <c>wdat_wdt</c> must run out twice, as a drill has shown or is to show.</summary>
+    public bool FirmwareCountsTwice { get; init; }
+
     /// <summary>How often the timer has been released, including by this order. Reports echo it.</summary>
     public long Releases { get; init; }
 
@@ -163,7 +166,10 @@ public sealed record WatchdogFeed
     /// <param name="s">The committed state.</param>
     /// <param name="v">This member's view.</param>
     /// <param name="arming">The arming in an append whose outcome is not known yet. It is binding from the moment it is sent.</param>
-    public WatchdogOrder Order(ClusterState s, View v, WatchdogArmed? arming)
+    public WatchdogOrder Order(ClusterState s, View v, WatchdogArmed? arming) =>
+        Choose(s, v, arming) with { FirmwareCountsTwice = WatchdogExpiries.FirmwareCountsTwice(s.Host(v.Self)) };
+
+    private WatchdogOrder Choose(ClusterState s, View v, WatchdogArmed? arming)
     {
         var config = s.Config.Hosts.GetValueOrDefault(v.Self)?.Watchdog;
         var me = s.Host(v.Self);

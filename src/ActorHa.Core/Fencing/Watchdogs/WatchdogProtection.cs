@@ -81,18 +81,17 @@ public static class WatchdogProtection
     /// </summary>
     internal static TimeSpan? DrilledTime(ClusterState s, MemberName host)
     {
-        if (s.Host(host).WatchdogDrilled is not { ResetAfter: { } measured, Timer: var timer }) return null;
+        if (s.Host(host).WatchdogDrilled is not { ResetAfter: not null, Timer: var timer } passed) return null;
         if (!IsConfigured(s, host, timer)) return null;
-        var hasCountedOnce = measured < timer.Timeout * 1.5;
-        return hasCountedOnce ? s.Config.Hosts[host].Watchdog!.Timeout * Expiries(timer) : timer.ResetsWithin;
+        if (!WatchdogExpiries.HasCountedOnce(passed)) return timer.ResetsWithin;
+        return s.Config.Hosts[host].Watchdog!.Timeout * WatchdogExpiries.Of(timer);
     }
 
     /// <summary>Whether this is the timer that the configuration names, set to the whole timeout or to its share of it.</summary>
     internal static bool IsConfigured(ClusterState s, MemberName host, DrilledTimer timer)
     {
         if (s.Config.Hosts.GetValueOrDefault(host)?.Watchdog is not { } config || config.Device != timer.Device) return false;
-        return timer.Timeout == config.Timeout || timer.Timeout.TotalSeconds == Math.Floor(config.Timeout.TotalSeconds / Expiries(timer));
+        var share = Math.Floor(config.Timeout.TotalSeconds / WatchdogExpiries.Of(timer));
+        return timer.Timeout == config.Timeout || timer.Timeout.TotalSeconds == share;
     }
-
-    private static double Expiries(DrilledTimer timer) => timer.ResetsWithin / timer.Timeout;
 }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# install-watchdog.sh DRIVER SOCKET: gives a lab host what a server has of a watchdog. DRIVER is the program of watchdog.c.
+# install-watchdog.sh DRIVER SOCKET EXPIRIES: gives a lab host what a server has of a watchdog. DRIVER is the program of watchdog.c.
 # The driver is loaded at each boot, as udev would do. It has nowayout only if modprobe.d says so, and the kernel's command line has only
 # what update-grub has written.
 set -eu
@@ -41,7 +41,7 @@ if grep -q watchdog.stop_on_reboot=0 /boot/grub/grub.cfg; then echo 0; else echo
 mount --bind /run/stop_on_reboot /sys/module/watchdog/parameters/stop_on_reboot || true
 : >/dev/watchdog0
 ln -s watchdog0 /dev/watchdog
-exec /usr/local/sbin/lab-watchdog "$1" /dev/watchdog0 "$PWD"
+exec /usr/local/sbin/lab-watchdog "$1" /dev/watchdog0 "$PWD" "$2"
 END
 
 cat >/etc/systemd/system/lab-watchdog.service <<END
@@ -50,7 +50,7 @@ DefaultDependencies=no
 Before=sysinit.target
 [Service]
 Type=forking
-ExecStart=/usr/local/sbin/load-lab-watchdog $2
+ExecStart=/usr/local/sbin/load-lab-watchdog $2 $3
 [Install]
 WantedBy=sysinit.target
 END

@@ -1,6 +1,7 @@
-// watchdog SOCKET DEVICE SYSFS: the driver of the lab's watchdog in a host that has no kernel of its own.
+// watchdog SOCKET DEVICE SYSFS EXPIRIES: the driver of the lab's watchdog in a host that has no kernel of its own.
 // It mounts a FUSE file at DEVICE, and passes each opening, write and ioctl on to the timer at SOCKET (LabWatchdog.cs).
 // The behaviour is that of drivers/watchdog/watchdog_dev.c with nowayout: one opener at a time, and a closing feeds the timer.
+// With 2 EXPIRIES, the reset comes after twice the timeout, as with Intel's TCO timer (drivers/watchdog/iTCO_wdt.c).
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fuse.h>
@@ -16,7 +17,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-static int fuse, timer, is_open, is_running, timeout = 60;
+static int fuse, timer, is_open, is_running, expiries, timeout = 60;
 
 static void check(int is_good, const char *step) {
   if (is_good) return;
@@ -53,9 +54,10 @@ static void control(const struct fuse_in_header *request, const struct fuse_ioct
   char line[32];
   if (call->cmd == WDIOC_SETTIMEOUT) {
     timeout = *(const int *)(call + 1);
-    sprintf(line, "timeout %d", timeout);
+    sprintf(line, "timeout %d", timeout * expiries);
     tell_timer(line);
-    set_attribute("timeout", line + strlen("timeout "));
+    sprintf(line, "%d", timeout);
+    set_attribute("timeout", line);
   }
   if (call->cmd == WDIOC_GETSUPPORT)
     result.info = (struct watchdog_info){ WDIOF_SETTIMEOUT | WDIOF_MAGICCLOSE | WDIOF_KEEPALIVEPING, 0, "wdat_wdt" };
@@ -90,7 +92,8 @@ int main(int count, char **words) {
   static char request[1 << 16] __attribute__((aligned(8)));
   struct sockaddr_un address = { .sun_family = AF_UNIX };
   char options[80];
-  check(count == 4 && chdir(words[3]) == 0, "SYSFS");
+  check(count == 5 && chdir(words[3]) == 0, "SYSFS");
+  expiries = atoi(words[4]);
   strncpy(address.sun_path, words[1], sizeof address.sun_path - 1);
   timer = socket(AF_UNIX, SOCK_STREAM, 0);
   check(connect(timer, (struct sockaddr *)&address, sizeof address) == 0, words[1]);
