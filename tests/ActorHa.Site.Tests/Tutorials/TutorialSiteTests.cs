@@ -162,6 +162,7 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
     private async Task FollowAsync(TutorialStep step)
     {
         var screen = await TypeAsync(step.Member, step.Command, step.AnswerTo);
+        Assert.False(FurtherSteps().IsMatch(screen), $"{step.Command} asks for a step that {pageName} lacks:\n{screen}");
         if (!ComparesOutput) return;
 
         // A person types more slowly than this test, so a command that only reads is repeated until the cluster has caught up.
@@ -191,6 +192,9 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
 
     [GeneratedRegex("(?<=,)[0-9A-F]{64}")]
     private static partial Regex Fingerprint();
+
+    [GeneratedRegex("^(Problems on this machine|Left to do on)", RegexOptions.Multiline)]
+    private static partial Regex FurtherSteps();
 
     [GeneratedRegex("^actorha (status|doctor|vm list|history|forecast)")]
     private static partial Regex ReadingCommand();
