@@ -160,6 +160,8 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         else if (IsPowerWanted && !_power.HasReading(_peer, ReadingLasts, now))
         {
             _repeats.MakeDueAfterOneRound();
+            // A slow device may need longer than takeover-after for this reading alone.
+            ReportProgress(TimeSpan.Zero, now);
             Read(now);
         }
         else SendCommand(now);
