@@ -67,6 +67,12 @@ public sealed class SnmpManager : IAsyncDisposable
     /// </summary>
     public int ClockWentBack => _session.ClockWentBack;
 
+    /// <summary>
+    /// Whether a request's timeout begins again with each answer that it has waited for: to the request before it in the queue, and to
+    /// each step of a discovery. A call to a silent device takes no longer for that.
+    /// </summary>
+    public bool RestartsTimeoutAtAnswers { get; init; }
+
     /// <summary>Which version it speaks.</summary>
     public SnmpVersion Version => _session.Version;
 
@@ -154,6 +160,10 @@ public sealed class SnmpManager : IAsyncDisposable
         using var end = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancel, _closed.Token);
         string Why(string otherwise) =>
             _closed.IsCancellationRequested ? "the manager is closed" : cancel.IsCancellationRequested ? "cancelled" : otherwise;
+        void RestartTimeout()
+        {
+            if (RestartsTimeoutAtAnswers) over.CancelAfter(patience);
+        }
         try
         {
             await _requestLock.WaitAsync(end.Token);
@@ -164,7 +174,8 @@ public sealed class SnmpManager : IAsyncDisposable
         }
         try
         {
-            var answer = await InTurnAsync(question, patience, end.Token);
+            if (_unansweredSince is null) RestartTimeout();
+            var answer = await InTurnAsync(question, patience, RestartTimeout, end.Token);
             return answer is SnmpAnswer.NoAnswer none ? none with { Why = Why(none.Why) } : answer;
         }
         finally
@@ -173,7 +184,7 @@ public sealed class SnmpManager : IAsyncDisposable
         }
     }
 
-    private async Task<SnmpAnswer> InTurnAsync(PendingSnmpRequest question, TimeSpan patience, CancellationToken end)
+    private async Task<SnmpAnswer> InTurnAsync(PendingSnmpRequest question, TimeSpan patience, Action restartTimeout, CancellationToken end)
     {
         var why = $"no answer within {patience.TotalSeconds:0.###} s";
         var pause = _pace.First;
@@ -207,6 +218,12 @@ public sealed class SnmpManager : IAsyncDisposable
             catch (OperationCanceledException)
             {
                 break;
+            }
+            if (question.Steps > steps)
+            {
+                // A step of the discovery already shows the device's speed. A slow device would otherwise get many copies of the next.
+                _pace.Answered(_time.GetElapsedTime(question.AnsweredTryAt ?? began));
+                restartTimeout();
             }
             // Back off only after silence. After learning the engine or its time, start again with the first pause.
             pause = question.Steps > steps ? _pace.First : _pace.After(pause);

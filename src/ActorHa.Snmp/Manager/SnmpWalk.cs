@@ -11,6 +11,11 @@ public static class SnmpWalk
         this SnmpManager manager, Oid root, int most, TimeSpan patience, CancellationToken cancel = default) =>
         RunAsync(manager, root, most, patience, (at, left) => manager.GetNextAsync([at], left, cancel));
 
+    /// <summary>Like <see cref="WalkAsync"/>, but the timeout applies to each row and not to the whole walk.</summary>
+    public static Task<(IReadOnlyList<VarBind> Rows, SnmpAnswer? Fault)> WalkRowByRowAsync(
+        this SnmpManager manager, Oid root, int most, TimeSpan timeout, CancellationToken cancel = default) =>
+        RunAsync(manager, root, most, TimeSpan.MaxValue, (at, _) => manager.GetNextAsync([at], timeout, cancel));
+
     /// <summary>Reads a subtree with GetBulk. This needs fewer requests, but some small devices implement it badly.</summary>
     /// <exception cref="InvalidOperationException">With an SNMPv1 community.</exception>
     public static Task<(IReadOnlyList<VarBind> Rows, SnmpAnswer? Fault)> BulkWalkAsync(

@@ -202,6 +202,31 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
         Assert.False((await Device.CheckAsync(MacsOfOne, Short, default)).Ready);
     }
 
+    [Fact, Trait("Length", "Long")]
+    public async Task A_chassis_that_needs_a_second_for_each_answer_is_ready_and_fences_with_the_default_timeout()
+    {
+        var timeout = new Timers().DevicePatience;
+        faults.Delay = TimeSpan.FromSeconds(1);
+        var check = await Device.CheckAsync(MacsOfOne, timeout, default);
+        Assert.True(check.Ready, check.Detail);
+
+        // The failure detector's reading is under way when the command is given.
+        var reading = Device.ReadAsync(timeout, default);
+        Assert.Equal(SwitchResult.Answered, (await Device.ForceOffAsync(Device.Stamp(), timeout, default)).Result);
+        await Task.WhenAll(reading, agent.SwitchedAsync());
+        Assert.Equal(Power.Off, (await Device.ReadAsync(timeout, default)).Power);
+    }
+
+    [Fact]
+    public async Task A_chassis_that_is_too_slow_for_a_fence_fails_the_check_which_names_the_key()
+    {
+        await Read();
+        faults.Delay = Short * 2;
+        var check = await Device.CheckAsync(MacsOfOne, Short, default);
+        Assert.False(check.Ready);
+        Assert.EndsWith("increase cluster.timers.device-patience", check.Detail, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_chassis_never_heard_is_not_switched_on_either()
     {

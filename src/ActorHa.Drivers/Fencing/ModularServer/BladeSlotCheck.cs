@@ -10,10 +10,15 @@ namespace ActorHa.Drivers.Fencing.ModularServer;
 /// host names, but it knows the network addresses in each slot (bladeNicTable).
 /// </summary>
 internal sealed class BladeSlotCheck(
-    ModularServerChassis chassis, int slot, Func<TimeSpan, CancellationToken, Task<PowerReading>> readAsync)
+    ModularServerChassis chassis, int slot, Func<TimeSpan, CancellationToken, Task<(PowerReading Reading, TimeSpan RoundTrip)>> readAsync)
 {
     /// <summary>Rows of the NIC table that are read at most: six slots hold far fewer.</summary>
     private const int MaxNics = 128;
+
+    /// <summary>
+    /// The requests after the reading get this many timeouts. The chassis has just answered, but it serves all members one after the other.
+    /// </summary>
+    private const int TimeoutsOfARequest = 4;
 
     private readonly SnmpWriteAccessCheck _writeCheck = new(chassis, slot);
     private EngineMoment? _lastClock;
@@ -21,17 +26,15 @@ internal sealed class BladeSlotCheck(
 
     public async Task<ProtectionCheck> RunAsync(IReadOnlyList<string> hostMacs, bool mayWrite, TimeSpan timeout, CancellationToken cancel)
     {
-        var began = chassis.Time.GetTimestamp();
-        var reading = await readAsync(timeout, cancel);
-        var roundTrip = chassis.Time.GetElapsedTime(began);
+        var (reading, roundTrip) = await readAsync(timeout, cancel);
         ProtectionCheck Not(string why) => new(false, why, roundTrip);
-        TimeSpan Left() => timeout - chassis.Time.GetElapsedTime(began);
+        var requestTimeout = timeout * TimeoutsOfARequest;
 
         if (reading.Power == Power.Unknown) return Not($"the power of slot {slot} cannot be read: {reading.Detail}");
         // Check an empty slot too. If the host is in another slot, a blade that is inserted here later would report power off for it.
         var empty = reading.Power == Power.Absent ? $"slot {slot} is empty ({reading.Detail})" : null;
 
-        var (rows, fault) = await chassis.Manager.WalkAsync(ModularServerMib.Nics, MaxNics, Left(), cancel);
+        var (rows, fault) = await chassis.Manager.WalkRowByRowAsync(ModularServerMib.Nics, MaxNics, requestTimeout, cancel);
         FenceDeviceTrace.Snmp(rows);
         if (fault is not null) return Not(empty ?? $"the network addresses cannot be read: {ModularServerMib.Why(fault)}");
         if (rows.FirstOrDefault(row => ModularServerMib.Nic(row) is null) is { } odd)
@@ -42,7 +45,7 @@ internal sealed class BladeSlotCheck(
             return Not(empty is null ? mapping.Why : mapping.Wrong ? $"{empty}; {mapping.Why}" : empty) with { Wrong = mapping.Wrong };
 
         var (may, said) = mayWrite
-            ? await _writeCheck.RunAsync(Left(), cancel)
+            ? await _writeCheck.RunAsync(requestTimeout, cancel)
             : (SnmpWriteAccess.NotKnown, "whether the user may write is not checked in observe mode");
         if (may == SnmpWriteAccess.No) return Not(said);
         if (Changed() is { } changed) return Not(changed);

@@ -22,8 +22,8 @@ public sealed class ModularServerChassis : IAsyncDisposable
         Options = options;
         Hint = new([password, privacyPassword]);
         Time = time ?? BootClock.Instance;
-        _manager = new SnmpManager(
-            options.Address, new UsmUser(options.User, options.Auth, password, options.Priv, privacyPassword), time: Time);
+        var user = new UsmUser(options.User, options.Auth, password, options.Priv, privacyPassword);
+        _manager = new SnmpManager(options.Address, user, time: Time) { RestartsTimeoutAtAnswers = true };
     }
 
     /// <summary>The chassis' address and SNMP user.</summary>

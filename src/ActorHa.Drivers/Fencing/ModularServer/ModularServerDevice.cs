@@ -15,6 +15,14 @@ public sealed record ModularServerStamp(EngineMoment Moment, long TakenAt) : Swi
 /// <summary>One slot of an Intel Modular Server, switched over SNMPv3.</summary>
 public sealed class ModularServerDevice : IFenceDevice
 {
+    private const int TriesOfACheck = 3;
+
+    /// <summary>
+    /// For each answer of the first contact, when a slow chassis also answers copies of the requests. This holds up no power-off, because
+    /// there is no stamp before that contact.
+    /// </summary>
+    private static readonly TimeSpan FirstContactTimeout = TimeSpan.FromSeconds(10);
+
     private readonly ModularServerChassis _chassis;
     private readonly BladeSlotCheck _check;
     private readonly int _slot;
@@ -23,7 +31,7 @@ public sealed class ModularServerDevice : IFenceDevice
     {
         _chassis = chassis;
         _slot = slot;
-        _check = new BladeSlotCheck(chassis, slot, ReadAsync);
+        _check = new BladeSlotCheck(chassis, slot, ReadForCheckAsync);
     }
 
     /// <inheritdoc/>
@@ -33,13 +41,8 @@ public sealed class ModularServerDevice : IFenceDevice
     /// Reads presence, power LED and chassis serial in one request, so that they are consistent. Only an authenticated answer with presence
     /// 1 and LED 0 means off. The reading's source is the SNMP engine ID and the serial.
     /// </summary>
-    public async Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel)
-    {
-        var objects = new[] { ModularServerMib.Presence(_slot), ModularServerMib.PowerLed(_slot), ModularServerMib.Serial };
-        var answer = await _chassis.Manager.GetAsync(objects, patience, cancel);
-        if (answer is SnmpAnswer.Response response) FenceDeviceTrace.Snmp(response.Binds);
-        return ModularServerMib.Read(answer, _chassis.Options.Serial);
-    }
+    public async Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel) =>
+        ModularServerMib.Read(await AskForPowerAsync(patience, cancel), _chassis.Options.Serial);
 
     /// <inheritdoc/>
     public SwitchStamp? Stamp()
@@ -91,6 +94,39 @@ public sealed class ModularServerDevice : IFenceDevice
 
     /// <summary>Does nothing: all slots share the chassis, which its creator disposes of.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    /// <summary>
+    /// Reads the power, and asks again after a timeout, because the chassis may be busy with another member's check. Each try has the
+    /// timeout of a fence, so a chassis that is too slow for a fence fails.
+    /// </summary>
+    internal async Task<(PowerReading Reading, TimeSpan RoundTrip)> ReadForCheckAsync(TimeSpan timeout, CancellationToken cancel)
+    {
+        if (_chassis.Manager.Now is null)
+        {
+            var first = await ReadAsync(timeout > FirstContactTimeout ? timeout : FirstContactTimeout, cancel);
+            if (_chassis.Manager.Now is null) return (first, TimeSpan.Zero);
+        }
+
+        for (var tries = 1; ; tries++)
+        {
+            var began = _chassis.Time.GetTimestamp();
+            var answer = await AskForPowerAsync(timeout, cancel);
+            var roundTrip = _chassis.Time.GetElapsedTime(began);
+            var reading = ModularServerMib.Read(answer, _chassis.Options.Serial);
+            if (answer is not SnmpAnswer.NoAnswer) return (reading, roundTrip);
+            if (tries < TriesOfACheck) continue;
+            var detail = $"{reading.Detail}; if it is only slow, increase cluster.timers.device-patience";
+            return (reading with { Detail = detail }, roundTrip);
+        }
+    }
+
+    private async Task<SnmpAnswer> AskForPowerAsync(TimeSpan timeout, CancellationToken cancel)
+    {
+        var objects = new[] { ModularServerMib.Presence(_slot), ModularServerMib.PowerLed(_slot), ModularServerMib.Serial };
+        var answer = await _chassis.Manager.GetAsync(objects, timeout, cancel);
+        if (answer is SnmpAnswer.Response response) FenceDeviceTrace.Snmp(response.Binds);
+        return answer;
+    }
 
     private string? WhyStampExpired(long takenAt) => _chassis.Time.GetElapsedTime(takenAt).TotalSeconds > EngineMoment.WindowSeconds
         ? $"the stamp is older than {EngineMoment.WindowSeconds} s"

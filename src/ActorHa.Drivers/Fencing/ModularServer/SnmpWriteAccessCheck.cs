@@ -23,14 +23,12 @@ internal sealed class SnmpWriteAccessCheck(ModularServerChassis chassis, int slo
 {
     public async Task<(SnmpWriteAccess May, string Said)> RunAsync(TimeSpan timeout, CancellationToken cancel)
     {
-        var began = chassis.Time.GetTimestamp();
         var lamp = ModularServerMib.IdentifyLamp(slot);
         var read = await chassis.Manager.GetAsync([lamp], timeout, cancel);
         // Write only if the lamp is off. A lamp that somebody has lit stays lit, and an unexpected value is not sent back.
         if (read is not SnmpAnswer.Response { Error: SnmpError.None, Binds: [{ Value: SnmpValue.Integer { Number: 0 } off }] })
             return (SnmpWriteAccess.NotKnown, "whether the user may write is not known");
-        var answer =
-            await chassis.Manager.SetAsync([new VarBind(lamp, off)], null, timeout - chassis.Time.GetElapsedTime(began), cancel: cancel);
+        var answer = await chassis.Manager.SetAsync([new VarBind(lamp, off)], null, timeout, cancel: cancel);
         return answer switch
         {
             SnmpAnswer.Response { Error: SnmpError.None } => (SnmpWriteAccess.Yes, ""),
