@@ -7,7 +7,9 @@ set -euf
 export LC_ALL=C
 
 cluster=$1 host=$2 key=$3 text=$4
-program=/usr/local/sbin/actorha-nfs-clients
+usual_program=/usr/local/sbin/actorha-nfs-clients
+# For a server whose /usr is read-only. sshd runs a command in root's home, and through sh that home may be mounted with noexec.
+home_program='sh .ssh/actorha-nfs-clients'
 # Tests set a prefix for the server's paths.
 root=${ACTORHA_NFS_ROOT-}
 keys=$HOME/.ssh/authorized_keys
@@ -24,10 +26,13 @@ add_address() {
   case "$addresses " in *" $1 "*) ;; *) addresses="$addresses $1" ;; esac
 }
 
-# Splits a line that runs the program into its addresses (listed) and what follows them (rest).
+# Splits a line that runs the program, in either place, into its addresses (listed) and what follows them (rest).
 split_line() {
-  case $1 in "restrict,command=\"$program "*'" '*) ;; *) return 1 ;; esac
-  listed=${1#*"$program "}
+  case $1 in
+    "restrict,command=\"$usual_program "*'" '*) listed=${1#*"$usual_program "} ;;
+    "restrict,command=\"$home_program "*'" '*) listed=${1#*"$home_program "} ;;
+    *) return 1 ;;
+  esac
   rest=${listed#*\" }
   listed=${listed%%\"*}
 }
@@ -74,19 +79,24 @@ rewrite_keys() {
   [ -z "$line" ] || rewrite_line "$line" ''
 }
 
+install_program() {
+  mkdir -p "${1%/*}" && printf '%s' "$text" >"$1.$$" && chmod 755 "$1.$$" && mv -f "$1.$$" "$1"
+}
+
 is_address "$own_address" || fail "the server does not say from which address this host comes"
 [ "$(uname -s)" = Linux ] || fail "the server does not run Linux"
 nfsd=$root/proc/fs/nfsd
 if [ -e "$nfsd/threads" ] && [ ! -d "$nfsd/clients" ]; then fail "the server needs Linux 5.3 or later"; fi
 
-umask 022
-mkdir -p "$root${program%/*}"
-printf '%s' "$text" >"$root$program.$$"
-chmod 755 "$root$program.$$"
-mv -f "$root$program.$$" "$root$program"
-
 umask 077
 mkdir -p "$HOME/.ssh"
+if (umask 022 && install_program "$root$usual_program") 2>/dev/null; then
+  program=$usual_program
+else
+  install_program "$HOME/.ssh/actorha-nfs-clients" || fail "the program can be written neither to /usr/local/sbin nor to $HOME/.ssh"
+  program=$home_program
+fi
+
 [ -e "$keys" ] || : >"$keys"
 addresses=" $own_address" has_line=no
 own_rest="$key actorha cluster=$cluster host=$host address=$own_address"

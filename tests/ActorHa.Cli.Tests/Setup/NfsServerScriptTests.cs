@@ -75,6 +75,26 @@ public sealed class NfsServerScriptTests : IDisposable
     }
 
     [NeedsFact("sh")]
+    public void Without_a_writable_usr_the_program_lies_beside_the_keys_and_earlier_lines_follow_it()
+    {
+        Install("pve1", "192.0.2.11");
+        // Permissions do not stop root, so a file takes the folder's place.
+        Directory.Delete(_server.Host.At("/usr/local"), recursive: true);
+        _server.With("/usr/local", "");
+        const string both = "192.0.2.11 192.0.2.12";
+        var lines = Line("pve2", "192.0.2.12", both) + Line("pve1", "192.0.2.11", both);
+        for (var run = 0; run < 2; run++)
+        {
+            Install("pve2", "192.0.2.12");
+            Assert.Equal(lines.Replace(Program, "sh .ssh/actorha-nfs-clients"), Keys);
+        }
+
+        // sshd runs the forced command in root's home.
+        var command = Keys.Split('"')[1];
+        Assert.Contains("there is no /nonexistent", Shell($"cd && NFSD_CLIENTS=/nonexistent {command}", "192.0.2.12").Errors);
+    }
+
+    [NeedsFact("sh")]
     public void A_server_that_cannot_expire_a_client_is_left_alone()
     {
         _server.With("/proc/fs/nfsd/threads", "8\n");
