@@ -33,6 +33,8 @@ internal sealed class ClusterOperator(CommandContext call)
 
     public Task<T> GetAsync<T>(string path) => call.Agent.GetAsync<T>(path, call.Cancel);
 
+    public Task<FenceProbeDto> ProbeFencingAsync(string host) => Commands.FenceProbeCommand.AskAsync(call, host);
+
     public Task<StatusDto> StatusAsync() => GetAsync<StatusDto>(ApiContract.Status);
 
     /// <summary>The moves that would empty a host now, or later when no backup or other task delays them.</summary>

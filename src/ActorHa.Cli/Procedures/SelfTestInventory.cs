@@ -32,7 +32,7 @@ internal sealed partial class SelfTestInventory(List<string> hosts)
     {
         try
         {
-            var probe = await cluster.GetAsync<FenceProbeDto>($"{ApiContract.FenceProbe}?host={Uri.EscapeDataString(host)}");
+            var probe = await cluster.ProbeFencingAsync(host);
             return probe.Plugs.Select(Describe);
         }
         catch (Exception e) when (ProcedureException.IsClusterFailure(e))

@@ -16,10 +16,14 @@ internal static class FenceProbeCommand
     private static readonly JsonSerializerOptions Readable =
         new(ApiContract.Json) { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
+    /// <summary>Lets the agent probe a host's devices. Slow ones need much longer than the usual timeout of a request.</summary>
+    public static Task<FenceProbeDto> AskAsync(CommandContext call, string host) =>
+        new AgentClient(call.Agent.Socket, Timeout) { StartWait = call.Agent.StartWait }
+            .GetAsync<FenceProbeDto>($"{ApiContract.FenceProbe}?host={Uri.EscapeDataString(host)}", call.Cancel);
+
     public static async Task<int> RunAsync(CommandContext call, string host, string? file)
     {
-        var probe = await new AgentClient(call.Agent.Socket, Timeout) { StartWait = call.Agent.StartWait }
-            .GetAsync<FenceProbeDto>($"{ApiContract.FenceProbe}?host={Uri.EscapeDataString(host)}", call.Cancel);
+        var probe = await AskAsync(call, host);
         void Say(string line) => call.Terminal.Out.WriteLine(Terminal.Plain(line));
         if (probe.Plugs.Count == 0) Say($"{probe.Host} has no fence device");
         foreach (var plug in probe.Plugs)
