@@ -4,8 +4,8 @@ namespace ActorHa.Ports;
 
 /// <summary>
 /// One plug of a fence device, which cuts one host's power and reports truthfully whether it is off. A device has one outstanding request
-/// at a time. Device and network faults are returned, never thrown. Each <c>patience</c> is the caller's timeout; a device that is
-/// configured with a longer timeout uses its own.
+/// at a time. Device and network faults are returned, never thrown. Each <c>patience</c> is the caller's timeout for one request; a
+/// device that is configured with a longer timeout uses its own.
 /// </summary>
 public interface IFenceDevice : IAsyncDisposable
 {
@@ -51,7 +51,7 @@ public interface IFenceDevice : IAsyncDisposable
 
     /// <summary>Checks without switching whether fencing would work and hits the right host.</summary>
     /// <param name="hostMacs">The host's own network addresses, lower case with colons.</param>
-    /// <param name="patience">The timeout of the whole check.</param>
+    /// <param name="patience">The timeout of each request.</param>
     /// <param name="cancel">Cancels the call.</param>
     Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel);
 
@@ -91,7 +91,7 @@ public enum SwitchResult
 /// <summary>Whether fencing would work.</summary>
 /// <param name="Ready">Fencing would work.</param>
 /// <param name="Detail">Why, or why not.</param>
-/// <param name="RoundTrip">The duration of the power state query.</param>
+/// <param name="RoundTrip">How long a reading or a command takes.</param>
 /// <param name="Wrong">Positively wrong: the plug is another host's. Fencing is then disarmed, not only unproven.</param>
 public sealed record ProtectionCheck(bool Ready, string Detail, TimeSpan RoundTrip, bool Wrong = false)
 {

@@ -12,7 +12,7 @@ namespace ActorHa.Cli.Setup;
 /// <summary>Reads the power state of the hosts' plugs, to try address, user and password. Nothing is switched.</summary>
 internal static class FenceDeviceTrial
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ShortestTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>A finding for each device that fails, with the device as its subject. Missing agents have a check of their own.</summary>
     /// <param name="host">This machine.</param>
@@ -31,17 +31,20 @@ internal static class FenceDeviceTrial
             .Where(plug => FenceChecks.MissingProgram(host, config.Devices[plug.Device]) is null)
             .ToLookup(plug => plug.Device, plug => registry.Make(plug.Device, config.Devices[plug.Device], plug.Plug));
         var findings = await Task.WhenAll(devices.Select(async device =>
-            await WhyNoAnswerAsync(device, cancel) is { } why ? Finding(device.Key, why) : null));
+            await WhyNoAnswerAsync(device, Timeout(config), cancel) is { } fault ? Finding(device.Key, fault) : null));
         return [.. findings.OfType<FindingDto>()];
 
-        FindingDto Finding(string device, string why)
+        FindingDto Finding(string device, FenceDeviceFault fault)
         {
+            var text = $"the fence device {device} cannot be read: {fault.Why}";
+            if (!fault.MayBePassword)
+                return new("fence-device", device, IsSerious: true, text, $"check the device, its network and cluster.devices.{device}");
             var names = DeviceSecrets.Of(device, config.Devices[device]).ToList();
             var oddity = names.Select(name => PasswordFileCheck.Oddity(secrets.GetValueOrDefault(name)?.RevealText())).OfType<string>();
             var hint = string.Concat(oddity.Take(1).Select(odd => $" (check the password: {odd})"));
             var files = string.Concat(names.Select(name => $", and {new SetupFiles(host).PasswordFile(name)}"));
             var fix = $"check cluster.devices.{device}{files} on each member; a corrected password needs no restart";
-            return new("fence-device", device, IsSerious: true, $"the fence device {device} cannot be read: {why}{hint}", fix);
+            return new("fence-device", device, IsSerious: true, text + hint, fix);
         }
     }
 
@@ -56,13 +59,17 @@ internal static class FenceDeviceTrial
             var levels = await Task.WhenAll(settings.Fencing.Select(level => Task.WhenAll(level.Plugs.Select(async plug =>
             {
                 await using var device = registry.Make(plug.Device, config.Devices[plug.Device], plug.Plug);
-                return (await device.ReadAsync(Timeout, cancel)).Power;
+                return (await device.ReadAsync(Timeout(config), cancel)).Power;
             }))));
             power[other] = Combine([.. levels.SelectMany(plugs => plugs)]);
         }
 
         return power;
     }
+
+    /// <summary>For each request. It is never shorter than the agent's.</summary>
+    private static TimeSpan Timeout(ClusterConfig config) =>
+        config.Timers.DevicePatience > ShortestTimeout ? config.Timers.DevicePatience : ShortestTimeout;
 
     private static Power Combine(Power[] plugs)
     {
@@ -77,12 +84,12 @@ internal static class FenceDeviceTrial
     };
 
     /// <summary>Tries one plug after the other, and only until one fails: a BMC may lock a user out after a few wrong passwords.</summary>
-    private static async Task<string?> WhyNoAnswerAsync(IEnumerable<IFenceDevice> plugs, CancellationToken cancel)
+    private static async Task<FenceDeviceFault?> WhyNoAnswerAsync(IEnumerable<IFenceDevice> plugs, TimeSpan timeout, CancellationToken cancel)
     {
-        string? why = null;
+        FenceDeviceFault? why = null;
         foreach (var plug in plugs)
         {
-            await using (plug) why ??= await FenceProbe.WhyNoAnswerAsync(plug, Timeout, cancel);
+            await using (plug) why ??= await FenceProbe.WhyNoAnswerAsync(plug, timeout, cancel);
         }
 
         return why;

@@ -3,6 +3,8 @@ using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Fencing.FenceAgent;
 using ActorHa.Drivers.Fencing.Http;
+using ActorHa.Drivers.Fencing.Ipmi;
+using ActorHa.Drivers.Fencing.ModularServer;
 using ActorHa.Ports;
 using ActorHa.Ports.Api;
 
@@ -12,10 +14,15 @@ namespace ActorHa.Drivers.Fencing;
 public static class FenceProbe
 {
     /// <summary>Why the plug cannot be read; null if it can. The host behind it need not be known.</summary>
-    public static async Task<string?> WhyNoAnswerAsync(IFenceDevice device, TimeSpan timeout, CancellationToken cancel)
+    public static async Task<FenceDeviceFault?> WhyNoAnswerAsync(IFenceDevice device, TimeSpan timeout, CancellationToken cancel)
     {
         if (device is HttpFenceDevice http) return await http.WhyNoAnswerAsync(timeout, cancel);
-        return await device.ReadAsync(timeout, cancel) is { Power: Power.Unknown } reading ? reading.Detail : null;
+        if (device is IpmiBmc bmc) return await bmc.WhyNoAnswerAsync(timeout, cancel);
+        var reading = device is ModularServerDevice blade
+            ? (await blade.ReadForCheckAsync(timeout, cancel)).Reading
+            : await device.ReadAsync(timeout, cancel);
+        // A chassis may ignore a request with a wrong privacy password, and a fence agent does not say why it has failed.
+        return reading.Power == Power.Unknown ? new(reading.Detail, MayBePassword: true) : null;
     }
 
     /// <summary>Asks the host's plugs what a check and a reading ask, over new connections, and keeps the answers.</summary>

@@ -17,16 +17,21 @@ internal sealed class HttpDeviceBench : TimeProvider, IAsyncDisposable
     /// <param name="driver">The driver's name.</param>
     /// <param name="change">Changes its options, once the device listens.</param>
     /// <param name="quirk">The name of the device's quirk.</param>
-    public HttpDeviceBench(string driver, Action<Dictionary<string, string>, HttpDeviceSimulator>? change = null, string? quirk = null)
+    /// <param name="time">The driver's clock in place of this one.</param>
+    public HttpDeviceBench(
+        string driver,
+        Action<Dictionary<string, string>, HttpDeviceSimulator>? change = null,
+        string? quirk = null,
+        TimeProvider? time = null)
     {
         World = new(driver, Patience, quirk is null ? null : DeviceQuirk.Named(quirk));
         var (options, password) = (World.Options.ToDictionary(), HttpDeviceSimulator.UsualPassword);
         change?.Invoke(options, World.Device);
         Driver = driver switch
         {
-            "redfish" => new RedfishDevice(options, password, options.GetValueOrDefault("plug", "-"), this),
-            "shelly" => new ShellyPlug(options, password, World.Plug, this),
-            _ => new TasmotaPlug(options, password, World.Plug, this),
+            "redfish" => new RedfishDevice(options, password, options.GetValueOrDefault("plug", "-"), time ?? this),
+            "shelly" => new ShellyPlug(options, password, World.Plug, time ?? this),
+            _ => new TasmotaPlug(options, password, World.Plug, time ?? this),
         };
         Driver.Expect(HttpWorld.Host, new(1));
     }

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using ActorHa.Core;
 using ActorHa.Drivers.Fencing.Http;
+using ActorHa.Drivers.Fencing.Plugs;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Tests.Fencing;
@@ -40,6 +41,15 @@ public sealed class HttpDeviceTests
         Assert.Equal((false, false), (check.Ready, check.Wrong));
         Assert.Contains("the password", check.Detail);
         Assert.DoesNotContain(Lab.Devices.HttpDeviceSimulator.UsualPassword, check.Detail);
+    }
+
+    [Fact]
+    public async Task A_refused_password_comes_with_what_is_odd_about_it()
+    {
+        await using var world = new Contract.HttpWorld("tasmota", TimeSpan.Zero);
+        await using var plug = new TasmotaPlug(world.Options.ToDictionary(), "switchThePower ", world.Plug);
+        var check = await plug.CheckAsync([], HttpFenceDevice.MaxTimeout, default);
+        Assert.EndsWith("(check the password: it ends with a space)", check.Detail);
     }
 
     [Fact]

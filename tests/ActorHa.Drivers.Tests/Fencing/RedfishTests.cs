@@ -102,6 +102,15 @@ public sealed class RedfishTests
     }
 
     [Fact]
+    public async Task A_check_finds_the_system_again_if_a_resource_has_gone()
+    {
+        await using var bench = new HttpDeviceBench("redfish");
+        Assert.True((await bench.CheckAsync()).Ready);
+        bench.Device.OnRequest = request => (request.Path, bench.Device.OnRequest) = ("/redfish/v1/Systems/gone", null);
+        Assert.True((await bench.CheckAsync()).Ready);
+    }
+
+    [Fact]
     public async Task A_bmc_without_a_free_session_still_fences_and_a_refused_password_is_not_tried_at_each_reading()
     {
         await using var full = new HttpDeviceBench("redfish", (_, device) => ((RedfishSimulator)device).MostSessions = 0);

@@ -47,7 +47,8 @@ public sealed class SmartPlugTests
     [InlineData("shelly", "Switch.GetConfig", """{ "initial_state": "on" }""", "initial_state")]
     [InlineData("shelly", "Switch.GetConfig", """{ "initial_state": "off", "auto_on": true }""", "auto_on")]
     [InlineData("shelly", "Schedule.List", """{ "jobs": [ { "enable": true, "calls": [ { "method": "switch.set" } ] } ] }""", "schedule")]
-    [InlineData("shelly", "Script.List", """{ "scripts": [ { "enable": false, "running": true } ] }""", "script")]
+    [InlineData("shelly", "Script.List", """{ "scripts": [ { "enable": false, "running": true, "id": 4 } ] }""", "script 4")]
+    [InlineData("shelly", "Script.List", """{ "scripts": [ { "enable": true, "name": "ble" } ] }""", "script \"ble\"")]
     [InlineData("tasmota", "PowerOnState", "1", "PowerOnState 3")]
     [InlineData("tasmota", "PowerOnState", "4", "PowerOnState 3")]
     [InlineData("tasmota", "PowerOnState", "5", "PowerOnState 3")]
@@ -79,6 +80,9 @@ public sealed class SmartPlugTests
     [InlineData("shelly", "Switch.GetConfig", """{ "initial_state": "off" }""", "restore_last", true)]
     [InlineData("shelly", "Schedule.List", """{"jobs": [{"enable": true, "calls": [{"method": "Shelly.Update"}]}]}""", "updates", false)]
     [InlineData("tasmota", "PowerOnState", "0", "PowerOnState 3", true)]
+    [InlineData("tasmota", "SetOption0", "\"OFF\"", "SetOption0 1", true)]
+    [InlineData("tasmota", "SaveData", "0", "SaveData 1", true)]
+    [InlineData("tasmota", "SetOption65", "\"OFF\"", "SetOption65 1", false)]
     public async Task A_setting_that_does_not_hinder_fencing_is_a_warning(
         string driver, string setting, string value, string remedy, bool preventsArming)
     {
@@ -88,6 +92,40 @@ public sealed class SmartPlugTests
         var check = await bench.CheckAsync();
         Assert.Equal((true, preventsArming), (check.Ready, check.PreventsArming));
         Assert.Contains(remedy, check.Warning);
+    }
+
+    [Fact]
+    public async Task The_manuals_line_for_Tasmota_has_every_remedy_of_the_check_and_a_time_server()
+    {
+        await using var bench = new HttpDeviceBench("tasmota");
+        var settings = ((TasmotaSimulator)bench.Device).Settings;
+        foreach (var name in new[] { "PowerOnState", "SaveData" }) settings[name] = "0";
+        foreach (var name in new[] { "SetOption0", "SetOption21", "SetOption65" }) settings[name] = "\"OFF\"";
+        foreach (var name in new[] { "Rule1", "Rule2", "Rule3", "Timers", "PowerLock1" }) settings[name] = "\"ON\"";
+        settings["PulseTime1"] = "160";
+        var remedies = (await bench.CheckAsync()).Detail.Split("; ").Select(harm => harm.Split(": run ")[1]).ToList();
+        var manual = await File.ReadAllLinesAsync(Journal.Programs.InRepository("docs/fencing.md"));
+        var commands = manual.Single(line => line.StartsWith("Backlog ", StringComparison.Ordinal))["Backlog ".Length..].Split("; ");
+        Assert.Equal(settings.Count, remedies.Count);
+        Assert.Empty(remedies.Except(commands));
+        Assert.Contains(commands, command => command.StartsWith("NtpServer1 ", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("yes", Power.Unknown)]
+    [InlineData("no", Power.Off)]
+    public async Task The_load_of_a_strips_other_outlets_is_ignored_only_without_metering(string metering, Power power)
+    {
+        await using var bench = new HttpDeviceBench("tasmota", (options, _) => options["metering"] = metering);
+        ((TasmotaSimulator)bench.Device).OtherWatts = 14;
+        Assert.Equal((SwitchResult.Answered, power), (await bench.OffAsync(), await bench.PowerAsync()));
+    }
+
+    [Fact]
+    public async Task A_Shelly_of_the_first_generation_is_named()
+    {
+        await using var bench = new HttpDeviceBench("shelly", (_, device) => ((ShellySimulator)device).IsFirstGeneration = true);
+        Assert.Contains("first-generation Shelly", (await bench.CheckAsync()).Detail);
     }
 
     [Fact]

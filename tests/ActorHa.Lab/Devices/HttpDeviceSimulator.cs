@@ -30,6 +30,9 @@ public abstract class HttpDeviceSimulator(IBlade blade, ChassisFaults faults) : 
     /// <summary>Changes each successful answer before it is sent.</summary>
     public Action<JsonNode>? Distort { get; set; }
 
+    /// <summary>Is called for each request, before the device looks at it.</summary>
+    public Action<HttpRequest>? OnRequest { get; set; }
+
     /// <summary>Where it listens.</summary>
     public int Port { get; private set; }
 
@@ -92,6 +95,7 @@ public abstract class HttpDeviceSimulator(IBlade blade, ChassisFaults faults) : 
     private async Task ServeAsync(HttpContext context)
     {
         if (IsDead) await Task.Delay(Timeout.Infinite, context.RequestAborted);
+        OnRequest?.Invoke(context.Request);
         if (Redirect(context.Request) is { } place)
         {
             context.Response.Redirect(place, permanent: true);

@@ -26,6 +26,9 @@ public sealed partial class ShellySimulator(IBlade blade, ChassisFaults faults) 
     /// <summary>With so many nonces it answers 429 for two seconds, and then drops the least used one.</summary>
     public int MostNonces { get; set; } = int.MaxValue;
 
+    /// <summary>It has no RPC, as Shelly's API documentation for generation 1 describes it.</summary>
+    public bool IsFirstGeneration { get; set; }
+
     /// <summary>The answers to the methods that only read settings.</summary>
     public Dictionary<string, string> Settings { get; } = new()
     {
@@ -45,6 +48,8 @@ public sealed partial class ShellySimulator(IBlade blade, ChassisFaults faults) 
     private JsonNode? Answer(HttpContext context)
     {
         var request = context.Request;
+        if (request.Path == "/shelly") return IsFirstGeneration ? new JsonObject { ["type"] = "SHPLG-S" } : new JsonObject { ["gen"] = 2 };
+        if (IsFirstGeneration) return Status(context, 404);
         if (!IsAuthorised(request)) return Challenge(context);
         var method = request.Path.Value!["/rpc/".Length..];
         if (method.StartsWith("Switch.", StringComparison.Ordinal) && request.Query["id"] != "0")

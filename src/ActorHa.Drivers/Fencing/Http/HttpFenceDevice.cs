@@ -8,7 +8,7 @@ namespace ActorHa.Drivers.Fencing.Http;
 /// </summary>
 internal sealed record HttpPowerOffStamp(long TakenAt) : SwitchStamp;
 
-/// <summary>The base class of HTTP fence devices. It runs one exchange at a time with a timeout, and returns failures as results.</summary>
+/// <summary>The base class of HTTP fence devices. It sends one request at a time, each with a timeout, and returns failures.</summary>
 public abstract class HttpFenceDevice : IFenceDevice
 {
     /// <summary>
@@ -16,10 +16,10 @@ public abstract class HttpFenceDevice : IFenceDevice
     /// </summary>
     public static readonly TimeSpan LatestCommand = TimeSpan.FromSeconds(60);
 
-    /// <summary>The longest time for one exchange.</summary>
+    /// <summary>The longest time for one request.</summary>
     public static readonly TimeSpan MaxTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly DeviceQueue _queue = new();
     private readonly PasswordHint _hint;
     private readonly TimeSpan _ownTimeout;
 
@@ -37,6 +37,9 @@ public abstract class HttpFenceDevice : IFenceDevice
     /// <summary>The pause after a refused login. It holds back nothing unless the driver notes its refusals.</summary>
     private protected LoginPause Pause { get; }
 
+    /// <summary>The configuration key that sets the timeout of a request.</summary>
+    private protected abstract string TimeoutKey { get; }
+
     /// <inheritdoc/>
     public virtual void Expect(HostHardware? hardware, Incarnation boot)
     {
@@ -44,7 +47,7 @@ public abstract class HttpFenceDevice : IFenceDevice
 
     /// <inheritdoc/>
     public Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel) =>
-        InTurnAsync(ReadAsync, PowerReading.Unknown, patience, cancel);
+        InTurnAsync(ReadAsync, fault => PowerReading.Unknown(fault.Why), patience, cancel);
 
     /// <inheritdoc/>
     public SwitchStamp? Stamp() => new HttpPowerOffStamp(Time.GetTimestamp());
@@ -58,19 +61,23 @@ public abstract class HttpFenceDevice : IFenceDevice
         if (stamp is null) return new(SwitchResult.NotSent, "no stamp: nothing would limit how long this command can still take effect");
         if (stamp is not HttpPowerOffStamp(var taken))
             throw new ArgumentException($"a stamp of another driver: {stamp.GetType().Name}", nameof(stamp));
-        return await SwitchAsync(on: false, () => Time.GetElapsedTime(taken) <= LatestCommand, patience, cancel);
+        return await SwitchAsync(on: false, taken, patience, cancel);
     }
 
     /// <inheritdoc/>
     public Task<SwitchAnswer> PowerOnAsync(TimeSpan patience, CancellationToken cancel) =>
-        SwitchAsync(on: true, () => true, patience, cancel);
+        SwitchAsync(on: true, Time.GetTimestamp(), patience, cancel);
 
     /// <inheritdoc/>
-    public async Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel)
+    public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel)
     {
-        // A check makes several requests, but its time must stay short because a fence may have to wait for it.
-        const int timeouts = 2;
-        return _hint.AddTo(await InTurnAsync(CheckAsync, why => new(false, why, TimeSpan.Zero), Timeout(patience) * timeouts, cancel));
+        return InTurnAsync(CheckAsync, Failed, patience, cancel, givesWay: true);
+
+        ProtectionCheck Failed(FenceDeviceFault fault)
+        {
+            var check = new ProtectionCheck(false, fault.Why, TimeSpan.Zero);
+            return fault.MayBePassword ? _hint.AddTo(check) : check;
+        }
     }
 
     /// <summary>Runs the ordinary check, which only reads.</summary>
@@ -85,18 +92,18 @@ public abstract class HttpFenceDevice : IFenceDevice
     }
 
     /// <summary>Why it does not answer or does not accept the password; null if it does.</summary>
-    internal Task<string?> WhyNoAnswerAsync(TimeSpan timeout, CancellationToken cancel) =>
-        InTurnAsync(WhyNoAnswerAsync, why => why, timeout, cancel);
+    internal Task<FenceDeviceFault?> WhyNoAnswerAsync(TimeSpan timeout, CancellationToken cancel) =>
+        InTurnAsync(WhyNoAnswerAsync, fault => fault, timeout, cancel);
 
-    private protected virtual async Task<string?> WhyNoAnswerAsync(CancellationToken cancel) =>
-        await ReadAsync(cancel) is { Power: Power.Unknown } reading ? reading.Detail : null;
+    private protected virtual async Task<FenceDeviceFault?> WhyNoAnswerAsync(DeviceCall call) =>
+        await ReadAsync(call) is { Power: Power.Unknown } reading ? new(reading.Detail, MayBePassword: false) : null;
 
-    private protected abstract Task<PowerReading> ReadAsync(CancellationToken cancel);
+    private protected abstract Task<PowerReading> ReadAsync(DeviceCall call);
 
     /// <summary>Makes sure that the right device answers, and returns what sends the command.</summary>
-    private protected abstract Task<Func<Task<SwitchAnswer>>> PrepareAsync(bool on, CancellationToken cancel);
+    private protected abstract Task<Func<Task<SwitchAnswer>>> PrepareAsync(bool on, DeviceCall call);
 
-    private protected abstract Task<ProtectionCheck> CheckAsync(CancellationToken cancel);
+    private protected abstract Task<ProtectionCheck> CheckAsync(DeviceCall call);
 
     private protected abstract ValueTask CloseAsync();
 
@@ -107,42 +114,51 @@ public abstract class HttpFenceDevice : IFenceDevice
     /// A device that fails before the command counts as not answering, too. The fencer then goes on to the next level; after "not sent" it
     /// would try this one again.
     /// </summary>
-    private Task<SwitchAnswer> SwitchAsync(bool on, Func<bool> isInTime, TimeSpan timeout, CancellationToken cancel)
+    private async Task<SwitchAnswer> SwitchAsync(bool on, long stampedAt, TimeSpan timeout, CancellationToken cancel)
     {
-        var late = new SwitchAnswer(SwitchResult.NotSent, $"the stamp is older than {LatestCommand.TotalSeconds:0} s");
-        return isInTime() ? InTurnAsync(SendAsync, why => new(SwitchResult.Unanswered, why), timeout, cancel) : Task.FromResult(late);
+        if (WhyTooLate() is { } why) return new(SwitchResult.NotSent, why);
+        return await InTurnAsync(SendAsync, fault => new(SwitchResult.Unanswered, fault.Why), timeout, cancel);
 
-        async Task<SwitchAnswer> SendAsync(CancellationToken limit)
+        string? WhyTooLate() =>
+            Time.GetElapsedTime(stampedAt) > LatestCommand ? $"the stamp is older than {LatestCommand.TotalSeconds:0} s" : null;
+
+        async Task<SwitchAnswer> SendAsync(DeviceCall call)
         {
             Pause.NoteCommand(on);
-            var send = await PrepareAsync(on, limit);
-            return isInTime() ? await send() : late;
+            var send = await PrepareAsync(on, call);
+            if (WhyTooLate() is { } late) return new(SwitchResult.NotSent, late);
+            // A command is sent again after a login or a redirect, each time with a new timeout. So every request checks the stamp.
+            call.WhyTooLate = WhyTooLate;
+            return await send();
         }
     }
 
     private async Task<T> InTurnAsync<T>(
-        Func<CancellationToken, Task<T>> exchange, Func<string, T> failed, TimeSpan timeout, CancellationToken cancel)
+        Func<DeviceCall, Task<T>> run, Func<FenceDeviceFault, T> failed, TimeSpan patience, CancellationToken cancel, bool givesWay = false)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Timeout(timeout));
-        var hasTurn = false;
+        var timeout = Timeout(patience);
+        using var call = new DeviceCall(_queue, timeout, Time, cancel) { GivesWay = givesWay };
         try
         {
-            await _turn.WaitAsync(limit.Token);
-            hasTurn = true;
-            return await exchange(limit.Token);
+            await call.TakeTurnAsync();
+            return await run(call);
         }
         catch (FenceDeviceException e)
         {
-            return failed($"{Name}: {e.Message}");
+            return failed(new($"{Name}: {e.Message}", e.IsLoginRefused));
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return failed($"{Name}: no answer within {Spans.Of(Timeout(timeout))}");
+            return failed(new($"{Name}: {WhyEnded(call, timeout)}", MayBePassword: false));
         }
-        finally
-        {
-            if (hasTurn) _turn.Release();
-        }
+    }
+
+    private string WhyEnded(DeviceCall call, TimeSpan timeout)
+    {
+        if (call.HasLastedTooLong) return $"its answers have taken more than {Spans.Of(DeviceCall.Longest)} in all";
+        // Only the timeout for connecting ends a request without ending its call.
+        if (!call.Cancel.IsCancellationRequested) return $"no connection within {Spans.Of(JsonEndpoint.ConnectTimeout)}";
+        var silence = $"no answer within {Spans.Of(timeout)}";
+        return timeout < MaxTimeout ? $"{silence}; if it is only slow, increase {TimeoutKey}" : silence;
     }
 }

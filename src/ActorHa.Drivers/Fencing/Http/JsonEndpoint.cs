@@ -11,6 +11,14 @@ internal sealed class FenceDeviceException(string message) : Exception(PlainText
 {
     /// <summary>The device has received the request, but its answer was cut short.</summary>
     public bool IsBrokenAnswer { get; init; }
+
+    /// <summary>The device has refused the user or the password.</summary>
+    public bool IsLoginRefused { get; private init; }
+
+    /// <summary>The device has answered, but not with the resource that was asked for.</summary>
+    public bool IsResourceMissing { get; init; }
+
+    public static FenceDeviceException LoginRefused(string message) => new(message) { IsLoginRefused = true };
 }
 
 /// <summary>An answer. Its body is undefined where it is no JSON.</summary>
@@ -22,6 +30,9 @@ internal sealed record JsonAnswer(HttpStatusCode Status, JsonElement Body, HttpR
 /// <summary>A fence device's HTTP server. It uses no proxy, and follows redirects only within its own address and port.</summary>
 internal sealed class JsonEndpoint : IDisposable
 {
+    /// <summary>The longest time for connecting, with the TLS handshake.</summary>
+    public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
+
     private const int MaxAnswerBytes = 512 << 10, MaxRedirects = 3;
 
     private readonly HttpClient _http;
@@ -38,7 +49,7 @@ internal sealed class JsonEndpoint : IDisposable
             UseProxy = false,
             UseCookies = false,
             AllowAutoRedirect = false,
-            ConnectTimeout = TimeSpan.FromSeconds(5),
+            ConnectTimeout = ConnectTimeout,
             // Longer than the pause between two checks: a BMC may need a second for a TLS handshake.
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
             ConnectCallback = ConnectAsync,
@@ -60,14 +71,14 @@ internal sealed class JsonEndpoint : IDisposable
     /// <summary>Sends one request, with the same method and body wherever it is redirected to (DSP0266 requires that).</summary>
     /// <exception cref="FenceDeviceException">There is no answer.</exception>
     public async Task<JsonAnswer> SendAsync(
-        HttpMethod method, string? path, object? body, CancellationToken cancel, Action<HttpRequestHeaders>? add = null)
+        HttpMethod method, string? path, object? body, DeviceCall call, Action<HttpRequestHeaders>? add = null)
     {
         // Paths come from the device. One that led to another server would leak the session's token.
         if (path is not ['/', not ('/' or '\\'), ..] || !Uri.TryCreate(_http.BaseAddress, path, out var target))
             throw new FenceDeviceException("it names no usable path");
         for (var redirects = 0; redirects <= MaxRedirects; redirects++)
         {
-            var answer = await ExchangeAsync(method, target, body, add, cancel);
+            var answer = await ExchangeAsync(method, target, body, add, call);
             if ((int)answer.Status is not (301 or 302 or 307 or 308) || answer.Headers.Location is not { } location) return answer;
             target = Followed(target, location);
         }
@@ -86,7 +97,7 @@ internal sealed class JsonEndpoint : IDisposable
     }
 
     private async Task<JsonAnswer> ExchangeAsync(
-        HttpMethod method, Uri target, object? body, Action<HttpRequestHeaders>? add, CancellationToken cancel)
+        HttpMethod method, Uri target, object? body, Action<HttpRequestHeaders>? add, DeviceCall call)
     {
         using var request = new HttpRequestMessage(method, target);
         // Send a Content-Length and no charset, because some controllers refuse anything else.
@@ -94,10 +105,12 @@ internal sealed class JsonEndpoint : IDisposable
             request.Content =
                 new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(body)) { Headers = { ContentType = new("application/json") } };
         add?.Invoke(request.Headers);
+        call.BeginRequest();
         try
         {
-            using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
-            var bytes = await BodyAsync(answer, cancel);
+            using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, call.Cancel);
+            var bytes = await BodyAsync(answer, call.Cancel);
+            call.EndRequest();
             FenceDeviceTrace.Http(method, target, answer, bytes);
             return new(answer.StatusCode, Parse(bytes), answer.Headers);
         }
@@ -106,6 +119,7 @@ internal sealed class JsonEndpoint : IDisposable
             var why = e.HttpRequestError == HttpRequestError.SecureConnectionError ? _tls?.Explain(e) : null;
             var isBroken = e.HttpRequestError is HttpRequestError.ResponseEnded or HttpRequestError.InvalidResponse
                 || (e.HttpRequestError == HttpRequestError.Unknown && e.InnerException is IOException);
+            if (isBroken) call.EndRequest();
             throw new FenceDeviceException(why ?? FailureText.OfConnection(e)) { IsBrokenAnswer = isBroken };
         }
         // HttpClient does not wrap the error of a connection that is reset as soon as it is made.

@@ -52,7 +52,8 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
         var run = await AskAsync(options.ChecksGuid ? GetGuid + GetStatus : GetStatus, patience, cancel);
         var roundTrip = Stopwatch.GetElapsedTime(began);
         var reading = ReadingOf(run);
-        if (reading.Power == Power.Unknown) return _hint.AddTo(new(false, reading.Detail, roundTrip));
+        var failed = new ProtectionCheck(false, reading.Detail, roundTrip);
+        if (reading.Power == Power.Unknown) return IpmiTool.IsUnanswered(run) ? failed : _hint.AddTo(failed);
         if (_host is not { } host) return new(false, $"{reading.Detail}; the host has not described its hardware yet", roundTrip);
 
         var guid = Answers(run).Find(answer => answer.Length == 16) ?? new byte[16];
@@ -80,6 +81,14 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
         CheckAsync(hostMacs, patience, cancel);
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    /// <summary>Why the BMC cannot be read; null if it can.</summary>
+    internal async Task<FenceDeviceFault?> WhyNoAnswerAsync(TimeSpan timeout, CancellationToken cancel)
+    {
+        var run = await AskAsync(GetStatus, timeout, cancel);
+        var reading = ReadingOf(run);
+        return reading.Power == Power.Unknown ? new(reading.Detail, MayBePassword: !IpmiTool.IsUnanswered(run)) : null;
+    }
 
     /// <summary>Null if either has only a placeholder. BMCs use the byte order of SMBIOS, of RFC 4122, or of IPMI itself.</summary>
     private static bool? IsGuidOf(byte[] guid, string machine)

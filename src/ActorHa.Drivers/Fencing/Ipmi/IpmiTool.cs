@@ -69,8 +69,9 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
             return $"the BMC does not give {options.User} the privilege {options.Privilege}";
         if (RefusesCipher(run)) return $"the BMC refuses {(options.Cipher is { } own ? $"cipher suite {own}" : "cipher suites 17 and 3")}";
         if (Says(run, "does not support IPMI v2")) return "the BMC only has IPMI 1.5: use the fence agent fence_ipmilan";
-        if (run.End == FenceProgramOutcome.Killed || Says(run, "Get Auth Capabilities error", "no response"))
-            return "the BMC does not answer: it has no power or no network, or IPMI over LAN is turned off";
+        if (IsUnanswered(run))
+            return "the BMC does not answer: it has no power or no network, or IPMI over LAN is turned off; "
+                + "if it is only slow, increase the device's timeout";
         return PlainText.Short($"ipmitool says: {run.Errors.TrimEnd().Split('\n')[^1]}");
     }
 
@@ -80,6 +81,12 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
     /// </summary>
     internal static string OfChassisCommand(string errors) =>
         errors.IndexOf("netfn=0x0 ", StringComparison.Ordinal) is >= 0 and var at ? errors[at..] : "";
+
+    /// <summary>Whether the run has ended for lack of an answer. A BMC answers a wrong user or password.</summary>
+    internal static bool IsUnanswered(FenceProgramRun run) =>
+        (run.End == FenceProgramOutcome.Killed || Says(run, "Get Auth Capabilities error", "no response"))
+        && !RefusesPassword(run)
+        && !RefusesUser(run);
 
     private static bool IsDone(string errors)
     {

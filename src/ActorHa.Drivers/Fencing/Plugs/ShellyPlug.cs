@@ -1,5 +1,4 @@
 using System.Net;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorHa.Drivers.Fencing.Http;
 using ActorHa.Ports;
@@ -30,37 +29,36 @@ public sealed class ShellyPlug : SmartPlug
     /// <inheritdoc/>
     public override string Name => $"shelly {Address.Host} switch {_id}";
 
-    private protected override async Task<PlugStatus> StatusAsync(CancellationToken cancel)
+    private protected override async Task<PlugStatus> StatusAsync(DeviceCall call)
     {
-        var status = await CallAsync("Shelly.GetStatus", cancel);
+        var status = await CallAsync("Shelly.GetStatus", call);
         var relay = status.At($"switch:{_id}");
         return new(status.At("sys", "mac").Text(), relay.At("output").Truth(), relay.At("apower").Number());
     }
 
-    private protected override async Task<SwitchAnswer> SetAsync(bool on, CancellationToken cancel)
+    private protected override async Task<SwitchAnswer> SetAsync(bool on, DeviceCall call)
     {
-        var answer = await SendAsync($"/rpc/Switch.Set?id={_id}&on={(on ? "true" : "false")}", cancel);
+        var answer = await SendAsync($"/rpc/Switch.Set?id={_id}&on={(on ? "true" : "false")}", call);
         if (answer.IsSuccess && answer.Body.At("was_on").Truth() is not null) return new(SwitchResult.Answered, $"{Name}: switched");
         return new(answer.Status == HttpStatusCode.Unauthorized ? SwitchResult.Refused : SwitchResult.Unanswered, $"{Name}: {Why(answer)}");
     }
 
-    private protected override async IAsyncEnumerable<HarmfulPlugSetting> BadSettingsAsync(
-        [EnumeratorCancellation] CancellationToken cancel)
+    private protected override async IAsyncEnumerable<HarmfulPlugSetting> BadSettingsAsync(PlugStatus status, DeviceCall call)
     {
-        var config = await CallAsync($"Switch.GetConfig?id={_id}", cancel);
+        var config = await CallAsync($"Switch.GetConfig?id={_id}", call);
         var start = config.At("initial_state").Text();
         if (start == "off")
             yield return new("it stays off after a power failure: set initial_state to restore_last", PlugSettingHarm.LeavesHostOff);
         else if (start != "restore_last") yield return new("it may switch on when it restarts: set initial_state to restore_last");
         foreach (var timer in Timers.Where(timer => config.At(timer).Truth() == true))
             yield return new($"its timer {timer} would switch the host: turn it off");
-        var jobs = (await CallAsync("Schedule.List", cancel, isOptional: true)).At("jobs").Items().FindAll(IsActive);
+        var jobs = (await CallAsync("Schedule.List", call, isOptional: true)).At("jobs").Items().FindAll(IsActive);
         var calls = jobs.SelectMany(job => job.At("calls").Items()).ToList();
         if (!calls.TrueForAll(IsUpdate)) yield return new("a schedule would switch the host: disable it");
         if (calls.Exists(IsUpdate))
             yield return new("it restarts for automatic firmware updates: turn them off", PlugSettingHarm.RestartsPlug);
-        if ((await CallAsync("Script.List", cancel, isOptional: true)).At("scripts").Items().Exists(IsActive))
-            yield return new("a script could switch the host: disable it");
+        var scripts = (await CallAsync("Script.List", call, isOptional: true)).At("scripts").Items().FindAll(IsActive);
+        foreach (var script in scripts) yield return new($"its script {NameOf(script)} could switch the host: stop and disable it");
     }
 
     private protected override ValueTask CloseAsync()
@@ -71,27 +69,43 @@ public sealed class ShellyPlug : SmartPlug
 
     private static bool IsActive(JsonElement item) => item.At("enable").Truth() == true || item.At("running").Truth() == true;
 
+    private static string NameOf(JsonElement script) =>
+        script.At("name").Text() is { Length: > 0 } name ? $"\"{Core.PlainText.Short(name, 40)}\"" : $"{script.At("id").Number()}";
+
     private static bool IsUpdate(JsonElement call) => "Shelly.Update".Equals(call.At("method").Text(), StringComparison.OrdinalIgnoreCase);
 
     private static string Why(JsonAnswer answer) => answer.Status == HttpStatusCode.Unauthorized
         ? "it refuses the password"
         : $"HTTP {(int)answer.Status} {Core.PlainText.Short(answer.Body.At("message").Text(), 100)}".TrimEnd();
 
-    private async Task<JsonElement> CallAsync(string method, CancellationToken cancel, bool isOptional = false)
+    private async Task<JsonElement> CallAsync(string method, DeviceCall call, bool isOptional = false)
     {
-        var answer = await SendAsync($"/rpc/{method}", cancel);
+        var answer = await SendAsync($"/rpc/{method}", call);
         if (answer.IsSuccess || (isOptional && answer.Status == HttpStatusCode.NotFound)) return answer.Body;
-        throw new FenceDeviceException($"{method.Split('?')[0]} fails: {Why(answer)}");
+        var isRefused = answer.Status == HttpStatusCode.Unauthorized;
+        var mayLackRpc = isRefused || answer.Status == HttpStatusCode.NotFound;
+        if (mayLackRpc && await IsFirstGenerationAsync(call))
+            throw new FenceDeviceException("it is a first-generation Shelly, and this driver needs generation 2 or later");
+        var why = $"{method.Split('?')[0]} fails: {Why(answer)}";
+        throw isRefused ? FenceDeviceException.LoginRefused(why) : new FenceDeviceException(why);
+    }
+
+    /// <summary>Every Shelly describes itself without a login. The first generation has a <c>type</c>, the others a <c>gen</c>.</summary>
+    private async Task<bool> IsFirstGenerationAsync(DeviceCall call)
+    {
+        var description = (await _endpoint.SendAsync(HttpMethod.Get, "/shelly", null, call)).Body;
+        return description.At("type").Text() is not null && description.At("gen").Number() is null;
     }
 
     /// <summary>A request that gets 401 or 429 was not carried out, so a command may be repeated, too.</summary>
-    private async Task<JsonAnswer> SendAsync(string path, CancellationToken cancel)
+    private async Task<JsonAnswer> SendAsync(string path, DeviceCall call)
     {
-        if (Pause.Lasts) throw new FenceDeviceException($"it has refused the password, {Pause.Note}");
+        await call.GiveWayAsync();
+        if (Pause.Lasts) throw FenceDeviceException.LoginRefused($"it has refused the password, {Pause.Note}");
         var (wasChallenged, wasThrottled) = (false, false);
         while (true)
         {
-            var answer = await _endpoint.SendAsync(HttpMethod.Get, path, null, cancel, headers => _login?.Sign(headers, path));
+            var answer = await _endpoint.SendAsync(HttpMethod.Get, path, null, call, headers => _login?.Sign(headers, path));
             if (answer.Status == HttpStatusCode.Unauthorized && _login?.Take(answer.Headers) == true && !wasChallenged)
             {
                 wasChallenged = true;
@@ -104,7 +118,7 @@ public sealed class ShellyPlug : SmartPlug
             _login?.Forget();
             if (wasThrottled) return answer;
             (wasChallenged, wasThrottled) = (false, true);
-            await Task.Delay(Throttle, cancel);
+            await call.PauseAsync(Throttle);
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorHa.Core;
 using ActorHa.Drivers.Fencing.Http;
 using ActorHa.Ports;
@@ -5,7 +6,11 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Fencing.Plugs;
 
 /// <summary>A smart plug's status from one answer. A value is null if the plug does not report it.</summary>
-internal sealed record PlugStatus(string? Mac, bool? IsOn, double? Watts);
+internal sealed record PlugStatus(string? Mac, bool? IsOn, double? Watts)
+{
+    /// <summary>The whole answer, which may also hold settings.</summary>
+    public JsonElement Answer { get; init; }
+}
 
 /// <summary>A setting of a plug that does harm, with its remedy.</summary>
 internal sealed record HarmfulPlugSetting(string Text, PlugSettingHarm Harm = PlugSettingHarm.BlocksFencing);
@@ -19,7 +24,7 @@ internal enum PlugSettingHarm
     /// <summary>The host stays off after a power failure. Fencing works, so a plug that is armed stays so.</summary>
     LeavesHostOff,
 
-    /// <summary>The plug restarts by itself, and does not answer meanwhile.</summary>
+    /// <summary>The plug may restart or reset itself, and then does not answer. That is only a warning.</summary>
     RestartsPlug,
 }
 
@@ -45,28 +50,29 @@ public abstract class SmartPlug : HttpFenceDevice
 
     private protected bool IsMetering { get; }
 
-    private protected abstract Task<PlugStatus> StatusAsync(CancellationToken cancel);
+    private protected override string TimeoutKey => "cluster.timers.device-patience";
 
-    private protected abstract Task<SwitchAnswer> SetAsync(bool on, CancellationToken cancel);
+    private protected abstract Task<PlugStatus> StatusAsync(DeviceCall call);
 
-    private protected abstract IAsyncEnumerable<HarmfulPlugSetting> BadSettingsAsync(CancellationToken cancel);
+    private protected abstract Task<SwitchAnswer> SetAsync(bool on, DeviceCall call);
 
-    private protected override async Task<PowerReading> ReadAsync(CancellationToken cancel) => Judge(await OwnStatusAsync(cancel));
+    private protected abstract IAsyncEnumerable<HarmfulPlugSetting> BadSettingsAsync(PlugStatus status, DeviceCall call);
 
-    private protected override async Task<Func<Task<SwitchAnswer>>> PrepareAsync(bool on, CancellationToken cancel)
+    private protected override async Task<PowerReading> ReadAsync(DeviceCall call) => Judge(await OwnStatusAsync(call));
+
+    private protected override async Task<Func<Task<SwitchAnswer>>> PrepareAsync(bool on, DeviceCall call)
     {
-        await OwnStatusAsync(cancel);
-        return () => SetAsync(on, cancel);
+        await OwnStatusAsync(call);
+        return () => SetAsync(on, call);
     }
 
-    private protected override async Task<ProtectionCheck> CheckAsync(CancellationToken cancel)
+    private protected override async Task<ProtectionCheck> CheckAsync(DeviceCall call)
     {
-        var began = Time.GetTimestamp();
-        var status = await StatusAsync(cancel);
-        var roundTrip = Time.GetElapsedTime(began);
+        var status = await StatusAsync(call);
+        var roundTrip = call.LastRoundTrip;
         ProtectionCheck Not(string why) => new(false, $"{Name}: {why}", roundTrip);
         if (WhyNotOwn(status) is { } other) return Not(other) with { Wrong = status.Mac is not null };
-        var settings = await BadSettingsAsync(cancel).ToListAsync(cancel);
+        var settings = await BadSettingsAsync(status, call).ToListAsync(call.Cancel);
         var remedies = string.Join("; ", settings.Select(setting => setting.Text));
         if (settings.Exists(setting => setting.Harm == PlugSettingHarm.BlocksFencing)) return Not(remedies);
         return Check(status, roundTrip) with
@@ -94,16 +100,16 @@ public abstract class SmartPlug : HttpFenceDevice
         if (status.IsOn is not { } isOn) return PowerReading.Unknown($"{Name}: it does not report this relay");
         var detail = $"{Name}: the relay is {(isOn ? "on" : "off")}" + (status.Watts is { } watts ? $", {watts:0.#} W" : "");
         // Some meters count the other way round.
-        var flows = Math.Abs(status.Watts ?? 0) > MaxWattsWhenOff;
+        var flows = IsMetering && Math.Abs(status.Watts ?? 0) > MaxWattsWhenOff;
         if (isOn) return new(IsMetering && status.Watts is not null && !flows ? Power.NoLoad : Power.On, _mac, detail);
         if (IsMetering && status.Watts is null) return PowerReading.Unknown($"{detail}, but it reports no power");
         return flows ? PowerReading.Unknown($"{detail}: power still flows") : new(Power.Off, _mac, detail);
     }
 
     /// <summary>DHCP may have given this address to the other host's plug since the last check.</summary>
-    private async Task<PlugStatus> OwnStatusAsync(CancellationToken cancel)
+    private async Task<PlugStatus> OwnStatusAsync(DeviceCall call)
     {
-        var status = await StatusAsync(cancel);
+        var status = await StatusAsync(call);
         return WhyNotOwn(status) is { } why ? throw new FenceDeviceException(why) : status;
     }
 

@@ -1,5 +1,5 @@
+using System.Globalization;
 using System.Net;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorHa.Drivers.Fencing.Http;
 using ActorHa.Ports;
@@ -31,23 +31,23 @@ public sealed class TasmotaPlug : SmartPlug
     /// <inheritdoc/>
     public override string Name => $"tasmota {Address.Host} relay {_relay}";
 
-    private protected override async Task<PlugStatus> StatusAsync(CancellationToken cancel)
+    private protected override async Task<PlugStatus> StatusAsync(DeviceCall call)
     {
-        var status = await CallAsync("Status 0", cancel);
+        var status = await CallAsync("Status 0", call);
         var relays = status.At("StatusSTS");
         // A device with one relay leaves its number out.
         var state = relays.At($"POWER{_relay}").Text() ?? (_relay == 1 ? relays.At("POWER").Text() : null);
         // Read the texts again before reporting off, because the owner may have changed them.
-        if (state != _words.On) await ReadWordsAsync(cancel);
+        if (state != _words.On) await ReadWordsAsync(call);
         var power = status.At("StatusSNS", "ENERGY", "Power");
         var watts = power.ValueKind == JsonValueKind.Array ? power.Items().ElementAtOrDefault(_relay - 1).Number() : power.Number();
-        if (IsOn(state) == false && IsMetering && !await MeasuresWhileOffAsync(cancel)) watts = null;
-        return new(status.At("StatusNET", "Mac").Text(), IsOn(state), watts);
+        if (IsOn(state) == false && IsMetering && !MeasuresWhileOff(status)) watts = null;
+        return new(status.At("StatusNET", "Mac").Text(), IsOn(state), watts) { Answer = status };
     }
 
-    private protected override async Task<SwitchAnswer> SetAsync(bool on, CancellationToken cancel)
+    private protected override async Task<SwitchAnswer> SetAsync(bool on, DeviceCall call)
     {
-        var answer = await CallAsync($"Power{_relay} {(on ? 1 : 0)}", cancel);
+        var answer = await CallAsync($"Power{_relay} {(on ? 1 : 0)}", call);
         // Tasmota answers with the relay's state, even if a lock has prevented the change.
         var state = answer.At($"POWER{_relay}").Text() ?? answer.At("POWER").Text();
         if (IsOn(state) is not { } isOn) return new(SwitchResult.Unanswered, $"{Name}: its answer has no state");
@@ -56,26 +56,21 @@ public sealed class TasmotaPlug : SmartPlug
             : new(SwitchResult.Refused, $"{Name}: it stays {(isOn ? "on" : "off")}");
     }
 
-    private protected override async IAsyncEnumerable<HarmfulPlugSetting> BadSettingsAsync(
-        [EnumeratorCancellation] CancellationToken cancel)
+    private protected override async IAsyncEnumerable<HarmfulPlugSetting> BadSettingsAsync(PlugStatus status, DeviceCall call)
     {
-        await ReadWordsAsync(cancel);
+        await ReadWordsAsync(call);
         if (_words.Off == _words.On)
         {
             yield return new("it has the same word for off and on: run Backlog StateText1 OFF; StateText2 ON");
             yield break;
         }
-        var start = (await CallAsync("PowerOnState", cancel)).At("PowerOnState").Number();
-        if (start == 0) yield return new("it stays off after a power failure: run PowerOnState 3", PlugSettingHarm.LeavesHostOff);
-        else if (start != 3) yield return new("it may switch on by itself, or refuse to switch off: run PowerOnState 3");
-        if (IsMetering && !await MeasuresWhileOffAsync(cancel))
-            yield return new("it does not measure while the relay is off: run SetOption21 1");
-        var pulse = (await CallAsync($"PulseTime{_relay}", cancel)).At($"PulseTime{_relay}");
+        foreach (var harmful in BadSettingsIn(status.Answer)) yield return harmful;
+        var pulse = (await CallAsync($"PulseTime{_relay}", call)).At($"PulseTime{_relay}");
         if ((pulse.At("Set").Number() ?? pulse.Number()) > 0) yield return new($"a timer would switch the host: run PulseTime{_relay} 0");
         // A firmware without one of these answers that the command is unknown.
         foreach (var setting in Enumerable.Range(1, Rules).Select(rule => $"Rule{rule}").Append("Timers").Append($"PowerLock{_relay}"))
         {
-            var answer = await CallAsync(setting, cancel);
+            var answer = await CallAsync(setting, call);
             var value = answer.At(setting).At("State").Text() ?? answer.At(setting).Text() ?? answer.At("PowerLock").Text();
             if (value is not null && value != _words.Off) yield return new($"{setting} could block or undo a power-off: run {setting} 0");
         }
@@ -88,27 +83,52 @@ public sealed class TasmotaPlug : SmartPlug
     }
 
     /// <summary>Whether SetOption21 is on. Without it, the firmware reports 0 W whenever it considers the relay off.</summary>
-    private async Task<bool> MeasuresWhileOffAsync(CancellationToken cancel) =>
-        IsOn((await CallAsync("SetOption21", cancel)).At("SetOption21").Text()) == true;
+    private static bool MeasuresWhileOff(JsonElement status) => IsOptionOn(status, word: 0, bit: 21) == true;
+
+    /// <summary>Whether SetOption65 is off, as it is at delivery. A firmware that does not report it has no such reset.</summary>
+    private static bool ResetsAfterPowerCuts(JsonElement status) => IsOptionOn(status, word: 2, bit: 15) == false;
+
+    /// <summary>The status lists the options as hexadecimal words: SetOption0 to 31 are word 0, and 50 to 81 are word 2.</summary>
+    private static bool? IsOptionOn(JsonElement status, int word, int bit)
+    {
+        var digits = status.At("StatusLOG", "SetOption").Items().ElementAtOrDefault(word).Text();
+        if (!uint.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var options)) return null;
+        return ((options >> bit) & 1) == 1;
+    }
+
+    private IEnumerable<HarmfulPlugSetting> BadSettingsIn(JsonElement status)
+    {
+        var start = status.At("Status", "PowerOnState").Number();
+        if (start == 0) yield return new("it stays off after a power failure: run PowerOnState 3", PlugSettingHarm.LeavesHostOff);
+        else if (start != 3) yield return new("it may switch on by itself, or refuse to switch off: run PowerOnState 3");
+        if (status.At("Status", "SaveState").Number() == 0)
+            yield return new("it does not restore its relay after a power failure: run SetOption0 1", PlugSettingHarm.LeavesHostOff);
+        if (status.At("Status", "SaveData").Number() == 0)
+            yield return new("it does not save its relay's state: run SaveData 1", PlugSettingHarm.LeavesHostOff);
+        if (ResetsAfterPowerCuts(status))
+            yield return new("seven short power cuts would erase its settings: run SetOption65 1", PlugSettingHarm.RestartsPlug);
+        if (IsMetering && !MeasuresWhileOff(status)) yield return new("it does not measure while the relay is off: run SetOption21 1");
+    }
 
     private bool? IsOn(string? word) => (word == _words.Off) == (word == _words.On) ? null : word == _words.On;
 
     /// <summary>Without a number, newer versions answer with all words, and older ones with the first.</summary>
-    private async Task ReadWordsAsync(CancellationToken cancel)
+    private async Task ReadWordsAsync(DeviceCall call)
     {
-        var all = await CallAsync("StateText", cancel);
-        var on = all.At("StateText2").Text() ?? (await CallAsync("StateText2", cancel)).At("StateText2").Text();
+        var all = await CallAsync("StateText", call);
+        var on = all.At("StateText2").Text() ?? (await CallAsync("StateText2", call)).At("StateText2").Text();
         _words = (all.At("StateText1").Text() ?? "OFF", on ?? "ON");
     }
 
-    private async Task<JsonElement> CallAsync(string command, CancellationToken cancel)
+    private async Task<JsonElement> CallAsync(string command, DeviceCall call)
     {
+        await call.GiveWayAsync();
         // Without a password, the firmware wants its own address as the referrer.
         var answer = await _endpoint.SendAsync(
-            HttpMethod.Get, $"/cm?{_login}cmnd={Uri.EscapeDataString(command)}", null, cancel, headers => headers.Referrer = Address);
+            HttpMethod.Get, $"/cm?{_login}cmnd={Uri.EscapeDataString(command)}", null, call, headers => headers.Referrer = Address);
         // Older versions refuse a password with the status 200.
         if (answer.Status == HttpStatusCode.Unauthorized || answer.Body.At("WARNING").Text() is not null)
-            throw new FenceDeviceException("it refuses the password");
+            throw FenceDeviceException.LoginRefused("it refuses the password");
         if (answer is { IsSuccess: true, Body.ValueKind: JsonValueKind.Object }) return answer.Body;
         throw new FenceDeviceException($"{command} fails: HTTP {(int)answer.Status} without a JSON object");
     }

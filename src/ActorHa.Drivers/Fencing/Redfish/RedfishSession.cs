@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using ActorHa.Drivers.Fencing.Http;
+using static ActorHa.Drivers.Fencing.Http.FenceDeviceException;
 
 namespace ActorHa.Drivers.Fencing.Redfish;
 
@@ -17,6 +18,9 @@ internal sealed class RedfishSession : IAsyncDisposable
     private Action<HttpRequestHeaders>? _login;
     private string? _path;
 
+    /// <summary>Where the last login has created a session. Knowing it saves a request when that session has ended.</summary>
+    private string? _sessionsPath;
+
     public RedfishSession(IReadOnlyDictionary<string, string> options, string password, LoginPause pause)
     {
         (_user, _pause) = ((JsonEndpoint.Option(options, "user"), password), pause);
@@ -28,18 +32,19 @@ internal sealed class RedfishSession : IAsyncDisposable
 
     /// <summary>Reads a resource.</summary>
     /// <exception cref="FenceDeviceException">The resource cannot be read.</exception>
-    public async Task<JsonElement> GetAsync(string? path, CancellationToken cancel) =>
-        await SendAsync(HttpMethod.Get, path, null, cancel) is var answer
+    public async Task<JsonElement> GetAsync(string? path, DeviceCall call) =>
+        await SendAsync(HttpMethod.Get, path, null, call) is var answer
             && answer is { IsSuccess: true, Body.ValueKind: JsonValueKind.Object }
             ? answer.Body
-            : throw new FenceDeviceException($"{path} cannot be read: {Why(answer)}");
+            : throw new FenceDeviceException($"{path} cannot be read: {Why(answer)}") { IsResourceMissing = true };
 
     /// <summary>Sends a request. Any sign that the session has ended leads to one new login.</summary>
-    public async Task<JsonAnswer> SendAsync(HttpMethod method, string? path, object? body, CancellationToken cancel)
+    public async Task<JsonAnswer> SendAsync(HttpMethod method, string? path, object? body, DeviceCall call)
     {
-        if (await InSessionAsync(method, path, body, cancel) is { } first) return first;
-        await LoginAsync(cancel);
-        var answer = await _endpoint.SendAsync(method, path, body, cancel, _login);
+        await call.GiveWayAsync();
+        if (await InSessionAsync(method, path, body, call) is { } first) return first;
+        await LoginAsync(call);
+        var answer = await _endpoint.SendAsync(method, path, body, call, _login);
         if (answer.Status == HttpStatusCode.Unauthorized || IsForbidden(method, answer)) throw Refused(answer);
         _pause.NoteSuccess();
         return answer;
@@ -55,8 +60,8 @@ internal sealed class RedfishSession : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        await LogoutAsync(limit.Token);
+        using var call = new DeviceCall(new(), TimeSpan.FromSeconds(1), TimeProvider.System, CancellationToken.None);
+        await LogoutAsync(call);
         _endpoint.Dispose();
     }
 
@@ -65,12 +70,14 @@ internal sealed class RedfishSession : IAsyncDisposable
         method == HttpMethod.Get && answer.Status == HttpStatusCode.Forbidden;
 
     /// <summary>Null if there is no session, or it seems to have ended.</summary>
-    private async Task<JsonAnswer?> InSessionAsync(HttpMethod method, string? path, object? body, CancellationToken cancel)
+    private async Task<JsonAnswer?> InSessionAsync(HttpMethod method, string? path, object? body, DeviceCall call)
     {
         if (_login is null) return null;
         try
         {
-            var answer = await _endpoint.SendAsync(method, path, body, cancel, _login);
+            var answer = await _endpoint.SendAsync(method, path, body, call, _login);
+            // A session whose token is refused has ended for certain, and needs no logout.
+            if (answer.Status == HttpStatusCode.Unauthorized) _path = null;
             var isLoginPage = method == HttpMethod.Get && answer is { IsSuccess: true, Body.ValueKind: JsonValueKind.Undefined };
             return answer.Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden || isLoginPage ? null : answer;
         }
@@ -81,25 +88,27 @@ internal sealed class RedfishSession : IAsyncDisposable
         }
     }
 
-    private async Task LogoutAsync(CancellationToken cancel)
+    private async Task LogoutAsync(DeviceCall call)
     {
-        Task logout = _path is null ? Task.CompletedTask : _endpoint.SendAsync(HttpMethod.Delete, _path, null, cancel, _login);
+        Task logout = _path is null ? Task.CompletedTask : _endpoint.SendAsync(HttpMethod.Delete, _path, null, call, _login);
         (_login, _path) = (null, null);
         await logout.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task LoginAsync(CancellationToken cancel)
+    private async Task LoginAsync(DeviceCall call)
     {
         // The old session may only seem to have ended, and a BMC has few.
-        await LogoutAsync(cancel);
-        if (_pause.Lasts) throw new FenceDeviceException($"it has refused the user {_user.Name} or the password, {_pause.Note}");
-        var root = await _endpoint.SendAsync(HttpMethod.Get, Root, null, cancel);
-        if (root.Body.At("Links", "Sessions", Link).Text() is { } sessions)
+        await LogoutAsync(call);
+        if (_pause.Lasts) throw LoginRefused($"it has refused the user {_user.Name} or the password, {_pause.Note}");
+        var sessions = _sessionsPath ?? await FindSessionsAsync(call);
+        _sessionsPath = null;
+        if (sessions is not null)
         {
-            var answer = await _endpoint.SendAsync(HttpMethod.Post, sessions, new { UserName = _user.Name, _user.Password }, cancel);
+            var answer = await _endpoint.SendAsync(HttpMethod.Post, sessions, new { UserName = _user.Name, _user.Password }, call);
             if (answer.Status == HttpStatusCode.Unauthorized) throw Refused(answer);
             if (answer.IsSuccess && answer.Headers.TryGetValues("X-Auth-Token", out var token))
             {
+                _sessionsPath = sessions;
                 _login = headers => headers.TryAddWithoutValidation("X-Auth-Token", token);
                 _path = answer.Headers.Location is { IsAbsoluteUri: true } url ? url.AbsolutePath : answer.Headers.Location?.OriginalString;
                 return;
@@ -110,10 +119,13 @@ internal sealed class RedfishSession : IAsyncDisposable
         _login = headers => headers.Authorization = new("Basic", basic);
     }
 
+    private async Task<string?> FindSessionsAsync(DeviceCall call) =>
+        (await _endpoint.SendAsync(HttpMethod.Get, Root, null, call)).Body.At("Links", "Sessions", Link).Text();
+
     private FenceDeviceException Refused(JsonAnswer answer)
     {
         _pause.NoteRefusal();
         (_login, _path) = (null, null);
-        return new($"it refuses the user {_user.Name} or the password ({Why(answer)})");
+        return LoginRefused($"it refuses the user {_user.Name} or the password ({Why(answer)})");
     }
 }

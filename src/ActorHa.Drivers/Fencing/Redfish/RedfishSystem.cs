@@ -16,16 +16,16 @@ internal sealed record RedfishSystem(string Path, IReadOnlyList<string> Chassis)
     private const int MaxChassis = 8;
 
     /// <exception cref="FenceDeviceException">There is no such system.</exception>
-    public static async Task<RedfishSystem> FindAsync(RedfishSession session, string plug, CancellationToken cancel)
+    public static async Task<RedfishSystem> FindAsync(RedfishSession session, string plug, DeviceCall call)
     {
-        var root = await session.GetAsync(Root, cancel);
-        var all = Paths((await session.GetAsync(root.At("Systems", Link).Text(), cancel)).At("Members"));
+        var root = await session.GetAsync(Root, call);
+        var all = Paths((await session.GetAsync(root.At("Systems", Link).Text(), call)).At("Members"));
         if (all.Where(path => plug == OnlyOne || IdOf(path) == plug).ToList() is not [var own])
             throw new FenceDeviceException($"its systems are [{string.Join(", ", all.Select(IdOf))}]: the plug must be one of them");
         List<string> chassis = [];
-        foreach (var path in Paths((await session.GetAsync(own, cancel)).At("Links", "Chassis")).Take(MaxChassis))
+        foreach (var path in Paths((await session.GetAsync(own, call)).At("Links", "Chassis")).Take(MaxChassis))
         {
-            var found = await session.GetAsync(path, cancel);
+            var found = await session.GetAsync(path, call);
             var isOwn = all.Count == 1 || (Paths(found.At("Links", "ComputerSystems")) is [var only] && IdOf(only) == IdOf(own));
             if (isOwn && found.At("PowerState").ValueKind != JsonValueKind.Undefined) chassis.Add(path);
         }

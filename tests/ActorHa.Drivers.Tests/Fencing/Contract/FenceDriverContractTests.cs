@@ -3,6 +3,7 @@ using System.Diagnostics;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Fencing;
+using ActorHa.Drivers.Fencing.Http;
 using ActorHa.Drivers.Fencing.Ipmi;
 using ActorHa.Drivers.Fencing.ModularServer;
 using ActorHa.Drivers.Fencing.Redfish;
@@ -112,13 +113,14 @@ public sealed class FenceDriverContractTests
             Assert.True(world.HasPower);
         });
 
-    /// <summary>Some devices answer a wrong password with silence.</summary>
+    /// <summary>A chassis or a fence agent's device may answer a wrong password with silence. The others refuse it.</summary>
     [NeedsFact(Programs, root: true), Trait("Needs", "root")]
-    public Task A_check_that_fails_says_what_is_odd_about_the_password() => Each(Short, async (world, device) =>
+    public Task Silence_points_to_an_odd_password_only_where_that_can_cause_it() => Each(Short, async (world, device) =>
     {
         world.Darken();
         var check = await device.CheckAsync(Macs, Short, default);
-        Assert.EndsWith("(check the password: it ends with a space)", check.Detail, StringComparison.Ordinal);
+        var hasHint = check.Detail.EndsWith("(check the password: it ends with a space)", StringComparison.Ordinal);
+        Assert.Equal(device is not (HttpFenceDevice or IpmiBmc), hasHint);
     }, new Secret("switchThePower "));
 
     [Fact]
