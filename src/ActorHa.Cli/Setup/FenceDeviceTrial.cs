@@ -84,7 +84,8 @@ internal static class FenceDeviceTrial
     };
 
     /// <summary>Tries one plug after the other, and only until one fails: a BMC may lock a user out after a few wrong passwords.</summary>
-    private static async Task<FenceDeviceFault?> WhyNoAnswerAsync(IEnumerable<IFenceDevice> plugs, TimeSpan timeout, CancellationToken cancel)
+    private static async Task<FenceDeviceFault?> WhyNoAnswerAsync(
+        IEnumerable<IFenceDevice> plugs, TimeSpan timeout, CancellationToken cancel)
     {
         FenceDeviceFault? why = null;
         foreach (var plug in plugs)
