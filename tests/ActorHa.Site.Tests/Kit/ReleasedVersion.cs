@@ -13,6 +13,7 @@ internal static class ReleasedVersion
         ["0.4.0"] = "0f0a007f",
         ["0.5.0"] = "cbf05cf4",
         ["0.6.0"] = "7b69df9b",
+        ["0.7.0"] = "082765e1",
     };
 
     private const string Build = """

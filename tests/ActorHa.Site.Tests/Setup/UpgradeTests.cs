@@ -26,6 +26,8 @@ public sealed class UpgradeTests(MixedSite site, ITestOutputHelper output) : Sit
     [InlineData("0.5.0", "applejack witness")]
     [InlineData("0.6.0", "rainbowdash")]
     [InlineData("0.6.0", "applejack witness")]
+    [InlineData("0.7.0", "rainbowdash")]
+    [InlineData("0.7.0", "applejack witness")]
     public async Task Members_of_two_versions_work_together_through_restarts_and_a_recovery(string release, string old)
     {
         foreach (var member in Members) await BecomesAsync(member, old.Contains(member, StringComparison.Ordinal) ? release : null);
