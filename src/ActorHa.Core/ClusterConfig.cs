@@ -97,7 +97,7 @@ public sealed record FenceLevel(ImmutableArray<FencePlug> Plugs);
 public sealed record FencePlug(string Device, string Plug);
 
 /// <summary>A fence device. Secrets are not here: they are in each member's own files.</summary>
-/// <param name="Driver"><c>modular-server</c>, <c>fence-agent</c>, <c>redfish</c>, <c>shelly</c>, <c>tasmota</c>.</param>
+/// <param name="Driver">A name in <see cref="FenceDriverTraits.Table"/>.</param>
 /// <param name="Options">The driver's own options (address, port, user, auth, level).</param>
 public sealed record DeviceConfig(
     [property: Since("0.5.0", Word = "ipmi")]
@@ -105,7 +105,7 @@ public sealed record DeviceConfig(
     [property: Since("0.4.0", Word = "https"), Since("0.4.0", Word = "old-ciphers")] ImmutableSortedDictionary<string, string> Options)
 {
     /// <summary>Whether it is a smart plug.</summary>
-    public bool IsSmartPlug() => Driver is "shelly" or "tasmota";
+    public bool IsSmartPlug() => FenceDriverTraits.Of(this).Kind == FenceDeviceKind.SmartPlug;
 
     /// <summary>
     /// By value, so that a device that a new configuration does not change stays open, and keeps its estimate of the chassis' clock.

@@ -80,6 +80,15 @@ public sealed class GuestCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Config_set_sends_a_change_of_takeover_within_alone()
+    {
+        agent.Answers["GET /config"] = new ConfigDto(7, "", $"{Config}cluster.hosts.applejack.watchdog {{ timeout = 10s }}\n");
+        var (code, output, _) = await Run.Plain(agent, "config", "set", "hosts.applejack.watchdog.takeover-within=90s");
+        Assert.Equal((ExitCodes.Ok, 90), (code, AppliedConfig.Hosts[new("applejack")].Watchdog!.TakeoverWithin.TotalSeconds));
+        Assert.Contains("takeover within 90s", output);
+    }
+
+    [Fact]
     public async Task Guests_are_added_by_name_or_id_and_a_stopped_one_stays_stopped()
     {
         Vm("105", "Web");

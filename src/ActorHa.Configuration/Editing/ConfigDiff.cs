@@ -17,6 +17,9 @@ public sealed record ConfigChange(string Key, string Text)
 /// <summary>The difference between two configurations as an operator reads it before saying yes.</summary>
 public static class ConfigDiff
 {
+    /// <summary>The default of <c>takeover-within</c>, which a watchdog's description leaves out.</summary>
+    private static readonly TimeSpan UsualTakeover = new WatchdogConfig("", default, false, false).TakeoverWithin;
+
     /// <summary>
     /// One line for each change, in a fixed order: <c>timers.suspect-after: 2s → 3s</c>, <c>vms.mail: added</c>.
     /// Empty when both mean the same, however they were written.
@@ -120,13 +123,18 @@ public static class ConfigDiff
             h.Fencing.IsEmpty
                 ? "none"
                 : string.Join(", then ", h.Fencing.Select(l => string.Join(" and ", l.Plugs.Select(p => $"{p.Device} plug {p.Plug}"))))),
-        ("watchdog",
-            h.Watchdog is { } w
-                ? $"{w.Device}, {Units.Print(w.Timeout)}{(w.ForceSoftdog ? ", softdog accepted" : "")}"
-                    + $"{(w.NeedsNowayout ? "" : ", without nowayout")}"
-                    + (w.FeedFor is { } feedFor ? $", fed for {Units.Print(feedFor)} without a majority" : "")
-                : "none"),
+        ("watchdog", h.Watchdog is { } watchdog ? Describe(watchdog) : "none"),
     ];
+
+    private static string Describe(WatchdogConfig watchdog)
+    {
+        List<string> parts = [watchdog.Device, Units.Print(watchdog.Timeout)];
+        if (watchdog.ForceSoftdog) parts.Add("softdog accepted");
+        if (!watchdog.NeedsNowayout) parts.Add("without nowayout");
+        if (watchdog.FeedFor is { } feedFor) parts.Add($"fed for {Units.Print(feedFor)} without a majority");
+        if (watchdog.TakeoverWithin != UsualTakeover) parts.Add($"takeover within {Units.Print(watchdog.TakeoverWithin)}");
+        return string.Join(", ", parts);
+    }
 
     private static List<(string, string)> Show(VmConfig v) =>
     [

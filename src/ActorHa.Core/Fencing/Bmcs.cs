@@ -14,6 +14,6 @@ public static class Bmcs
         !host.Fencing.IsEmpty && host.Fencing.All(level => level.Plugs.Any(plug => IsBmc(config.Devices[plug.Device])));
 
     internal static bool IsBmc(DeviceConfig device) =>
-        device.Driver is "redfish" or "ipmi"
+        FenceDriverTraits.Of(device).Kind == FenceDeviceKind.Bmc
         || (device.Options.TryGetValue("agent", out var agent) && Agents.Any(bmc => agent.StartsWith(bmc, StringComparison.Ordinal)));
 }

@@ -117,5 +117,5 @@ public static class HardwareRules
     private static bool Uses(ClusterConfig config, MemberName host) => config.Hosts[host].Fencing
         .Any(level => level.Plugs.Any(plug => config.Devices.GetValueOrDefault(plug.Device) is { } device && NeedsHardware(device)));
 
-    private static bool NeedsHardware(DeviceConfig device) => device.Driver is "redfish" or "ipmi" || device.IsSmartPlug();
+    private static bool NeedsHardware(DeviceConfig device) => FenceDriverTraits.Of(device).NeedsHardware;
 }

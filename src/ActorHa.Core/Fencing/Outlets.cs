@@ -14,7 +14,8 @@ internal static class Outlets
 
     private static bool IsOutlet(DeviceConfig device)
     {
-        var isChassis = device.Driver == "modular-server" || ChassisAgents.Contains(device.Options.GetValueOrDefault("agent"));
+        var isChassis = FenceDriverTraits.Of(device).Kind == FenceDeviceKind.Chassis
+            || ChassisAgents.Contains(device.Options.GetValueOrDefault("agent"));
         return !isChassis && !Bmcs.IsBmc(device);
     }
 }

@@ -16,15 +16,8 @@ public sealed record PowerOffsExpired(MemberName Host) : Event
 /// <summary>Rules 12 and 19: how long a power-off command without an answer may still take effect.</summary>
 public static class PowerOffLifetime
 {
-    /// <summary>The time window of SNMPv3. A fence agent's TCP connection is retransmitted for about as long.</summary>
-    private static readonly TimeSpan LongestDelivery = TimeSpan.FromSeconds(150);
-
     /// <summary>How long after its stamp a command of this device's driver can reach the device.</summary>
-    public static TimeSpan DeliveredWithin(DeviceConfig device)
-    {
-        if (device.Driver == "ipmi") return TimeSpan.FromSeconds(51);
-        return device.Driver == "redfish" || device.IsSmartPlug() ? TimeSpan.FromSeconds(90) : LongestDelivery;
-    }
+    public static TimeSpan DeliveredWithin(DeviceConfig device) => FenceDriverTraits.Of(device).DeliveredWithin;
 
     /// <summary>How much longer any unanswered command may cut the host's power; zero or less if none can.</summary>
     public static TimeSpan Left(ClusterState s, View v, MemberName host)
@@ -65,7 +58,7 @@ public static class PowerOffLifetime
         var lifetime = s.Config.Timers.SetLifetime;
         if (!WasSentToPresentPlugs(s, host, entry)) return lifetime;
         var plugs = s.Config.Hosts[host].Fencing.SelectMany(level => level.Plugs);
-        return lifetime - LongestDelivery + plugs.Max(plug => DeliveredWithin(s.Config.Devices[plug.Device]));
+        return lifetime - FenceDriverTraits.LongestDelivery + plugs.Max(plug => DeliveredWithin(s.Config.Devices[plug.Device]));
     }
 
     /// <summary>A lost generation may have had other devices, and so may the host before it was last armed.</summary>
