@@ -43,6 +43,13 @@ public static class FenceLevels
         return isOnlyProof && h.Drilled is { Grade: not DrillGrade.Failed } passed && passed.Index > h.ArmingChanged;
     }
 
+    /// <summary>A level's number in a message, from 1. A request counts on past the last level, and then uses the first again.</summary>
+    internal static int NumberOf(ClusterState s, MemberName host, int counted)
+    {
+        var levels = s.Config.Hosts.GetValueOrDefault(host)?.Fencing.Length ?? 0;
+        return (counted % Math.Max(1, levels)) + 1;
+    }
+
     /// <summary>Whether an open request has come to a disarmed level.</summary>
     internal static bool IsAtDisarmed(ClusterState s, MemberName host, FenceRequest request) =>
         !s.Host(host).DrilledLevels.IsEmpty

@@ -98,7 +98,7 @@ internal static class FenceRules
             if (isOfCurrentAttempt && hasLevelFailed)
                 return Decision.Record(
                     "level-failed",
-                    $"level {report.Level + 1} does not prove {host} off: {report.Detail}",
+                    $"level {FenceLevels.NumberOf(s, host, report.Level)} does not prove {host} off: {report.Detail}",
                     new FenceLevelFailed(request, host, report.Level, report.Detail));
 
             var hasUnrecordedStop = report.Outcome == FencerOutcome.StoodDown && h.OpenSwitches.Contains(report.Switch);

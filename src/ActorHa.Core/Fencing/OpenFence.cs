@@ -20,9 +20,10 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         if (_peer.Verdict == Verdict.AgentSilent && !IsGone) return Alarm(AlarmKind.AgentSilent, LostHosts.AgentIsAway(host));
         if (v.SinceLearned(request.Index) <= _timers.TakeoverAfter) return null;
         if (FenceNeeds.OfOpen(s, v, host, request).WhyNot is not null) return null;
+        var level = FenceLevels.NumberOf(s, host, request.Level);
         return Alarm(
             AlarmKind.NotProvenOff,
-            $"{host} is still not proven off by its fence device (level {request.Level + 1}; power {_peer.Power}): "
+            $"{host} is still not proven off by its fence device (level {level}; power {_peer.Power}): "
             + $"its VMs wait for that, {OtherWaysToEnd}");
     }
 
