@@ -99,7 +99,7 @@ public sealed record Orders(
         var orders = ImmutableSortedDictionary.CreateBuilder<MemberName, FenceOrder>();
         foreach (var (host, h) in s.EachHost())
         {
-            if (MaySwitchOff(s, v, host, h)) orders[host] = Off(h.Request!, v);
+            if (MaySwitchOff(s, v, host, h)) orders[host] = Off(h, h.Request!, v);
             else if (MaySwitchOn(s, v, host, h)) orders[host] = On(h.PowerOn!.Index, h);
             else if (MaySwitchOnAlone(s, v, host)) orders[host] = On(v.OnWithoutQuorum[host].Number, h);
         }
@@ -141,7 +141,7 @@ public sealed record Orders(
         && !PendingPowerOff.MayCome(s, v, host)
         && PowerRules.WhyNotWithoutQuorum(s, v, host) is null;
 
-    private static FenceOrder Off(FenceRequest request, View v) => new(
+    private static FenceOrder Off(HostState h, FenceRequest request, View v) => new(
         request.SwitchIndex,
         request.Number,
         request.Incarnation,
@@ -149,7 +149,11 @@ public sealed record Orders(
         SwitchOn: false,
         // Any other fence is meant for a host that is alive.
         StandDown: request.Reason == FenceReason.SilentHost,
-        Listen: v.DeafEntries.Contains(request.SwitchIndex));
+        Listen: v.DeafEntries.Contains(request.SwitchIndex))
+    {
+        IsDrill = h.IsBeingCutInDrill,
+        FollowsAnAttempt = request.Switches > 1,
+    };
 
     private static FenceOrder On(long index, HostState h)
     {

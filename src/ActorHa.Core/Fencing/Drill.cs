@@ -23,7 +23,7 @@ public sealed record Drill(string Operator, MemberName Executor, Epoch Request, 
     /// <summary>It may own VMs again.</summary>
     public long Admitted { get; init; }
 
-    /// <summary>From the end of the power-off command to the first "off" reading: an upper bound on the device's refresh time.</summary>
+    /// <summary>See <see cref="Proof.Visible"/>.</summary>
     public TimeSpan? Visible { get; init; }
 
     /// <summary>What went wrong.</summary>

@@ -155,29 +155,51 @@ internal static class DrillRules
     {
         string After(long index) => $"{(v.Learned.Of(index, v.Now) - v.Learned.Of(d.Index, v.Now)).TotalSeconds:0.00} s";
         var proven = v.Learned.Of(d.Off, v.Now) - v.Learned.Of(d.Index, v.Now);
-        var (device, settle) = d.Visible is { } visible ? Advice(s, host, visible) : ("", null);
+        // If something else has powered the host on, the duration of its boot is unknown.
+        var isOnByOrder = d.On > 0 && d.On <= d.Joined;
+        var boot = isOnByOrder ? v.Learned.Of(d.Joined, v.Now) - v.Learned.Of(d.On, v.Now) : TimeSpan.Zero;
+        var poweredOn = isOnByOrder ? $"powered on at {After(d.On)}" : "powered on outside the drill";
+        var (device, settle) = d.Visible is { } visible ? Advice(s, host, visible, boot) : ("; the device's delay was not measured", null);
         return End(host, proven <= GoodWithin ? DrillGrade.Good : DrillGrade.Slow,
-            $"proven off after {After(d.Off)}, powered on at {After(d.On)}, joined at {After(d.Joined)}, "
+            $"proven off after {After(d.Off)}, {poweredOn}, joined at {After(d.Joined)}, "
             + $"admitted at {After(d.Admitted)}{device}", settle);
     }
 
     /// <summary>What follows from the time that the device needed to report "off", and the <c>settle</c> that it calls for.</summary>
-    internal static (string Text, TimeSpan? Settle) Advice(ClusterState s, MemberName host, TimeSpan visible)
+    internal static (string Text, TimeSpan? Settle) Advice(ClusterState s, MemberName host, TimeSpan visible, TimeSpan boot)
     {
         var (timers, seen) = (s.Config.Timers, $"; it was seen off {visible.TotalMilliseconds:0} ms after the power-off command");
         // A relay opens at once, but some meters keep their last value for 10 s.
         if (HardwareRules.SmartPlugLevel(s.Config, host) == 0 && visible > timers.DevicePatience)
             return ($"{seen}: the plug's meter lags, and each failover takes that much longer", null);
-        // Twice what it needed, in steps of 50 ms: two readings must not come from one refresh.
-        var settle = TimeSpan.FromMilliseconds(
-            Math.Max(new Timers().Settle.TotalMilliseconds, Math.Ceiling(visible.TotalMilliseconds * 2 / 50) * 50));
-        var text = $"{seen}: settle = {timers.Settle.TotalMilliseconds:0}ms "
-            + (settle > timers.Settle ? $"is too short, set it to {settle.TotalMilliseconds:0}ms" : "is enough");
-        // By then a second command may be in flight, and a booting host would be admitted too early.
-        if (visible > timers.DevicePatience)
-            text += $"; its device cuts the power {visible.TotalSeconds:0.0} s after it has answered: "
-                + "set device-patience higher than that; each failover takes that much longer";
-        return (text, settle);
+        var settle = SettleFor(visible, boot);
+        var verdict = settle > timers.Settle ? $"is too short, set it to {settle.TotalMilliseconds:0}ms" : "is enough";
+        return ($"{seen}: settle = {timers.Settle.TotalMilliseconds:0}ms {verdict}{PatienceAdvice(timers, visible)}", settle);
+    }
+
+    /// <summary>
+    /// A device that shows "off" late may show "on" late too. An old "off" is a false proof only if it lasts through the host's boot, its
+    /// join and <c>settle</c>, so <c>settle</c> must cover what the boot does not. One measurement is no upper bound, so it is doubled.
+    /// </summary>
+    private static TimeSpan SettleFor(TimeSpan visible, TimeSpan boot)
+    {
+        const int StepMs = 50;
+        var uncovered = (visible * 2) - boot;
+        var rounded = Math.Ceiling(uncovered.TotalMilliseconds / StepMs) * StepMs;
+        return TimeSpan.FromMilliseconds(Math.Max(new Timers().Settle.TotalMilliseconds, rounded));
+    }
+
+    /// <summary>Outside a drill, only <c>device-patience</c> makes a power-on and an admission wait for a late power-off.</summary>
+    private static string PatienceAdvice(Timers timers, TimeSpan visible)
+    {
+        const double Margin = 1.25;
+        if (visible <= PendingPowerOff.AfterAnswer(timers)) return "";
+        var patience = Math.Ceiling(visible.TotalSeconds * Margin);
+        // The configuration requires takeover-after > challenge + device-patience.
+        var takeover = Math.Floor(patience + timers.Challenge.TotalSeconds) + 1;
+        var andTakeover = takeover > timers.TakeoverAfter.TotalSeconds ? $" and takeover-after to {takeover:0}s" : "";
+        return $"; each failover waits {visible.TotalSeconds:0.0} s for the device, and a late power-off could cut the host after it has "
+            + $"returned: set device-patience to {patience:0}s{andTakeover}";
     }
 
     /// <summary>The entry that ends a drill.</summary>

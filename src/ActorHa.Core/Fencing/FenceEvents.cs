@@ -184,7 +184,9 @@ public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Inca
 /// <summary>What proves that a host is off.</summary>
 /// <param name="Method">How: <see cref="Device"/>, <see cref="Person"/>.</param>
 /// <param name="Says">The readings or the operator's statement, as text.</param>
-/// <param name="Visible">From the end of the power-off command to the request that first read "off"; null when no command was sent.</param>
+/// <param name="Visible">
+/// From the end of the request's first power-off command to the call that first read "off"; null when that was not measured.
+/// </param>
 public sealed record Proof(string Method, ImmutableArray<string> Says, TimeSpan? Visible = null)
 {
     /// <summary>Two readings of a fence device.</summary>

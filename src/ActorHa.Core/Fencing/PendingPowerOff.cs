@@ -26,6 +26,7 @@ internal static class PendingPowerOff
         var wait = AfterAnswer(timers);
         // The member that proved the host off may have measured an even slower device.
         if (v.Fencers.GetValueOrDefault(host)?.StrikesFor is { } seen && seen > wait) wait = seen;
+        if (AfterAnswerInDrill(s, host) is { } drilled && drilled > wait) wait = drilled;
         var last = h.SwitchEnded;
         if (!h.OpenSwitches.IsEmpty)
         {
@@ -35,5 +36,18 @@ internal static class PendingPowerOff
             last = Math.Max(last, Math.Max(h.OpenSwitches.Max, v.RequestEnded.GetValueOrDefault(host)));
         }
         return last == 0 ? TimeSpan.Zero : wait - v.SinceLearned(last);
+    }
+
+    /// <summary>
+    /// A drill is where a device turns out to be later than <see cref="AfterAnswer"/>. The power-off is repeated meanwhile, and each
+    /// repetition may take as long as the first. Null = no drill has proven the host off, or the usual wait is enough.
+    /// </summary>
+    private static TimeSpan? AfterAnswerInDrill(ClusterState s, MemberName host)
+    {
+        if (s.Host(host).Drill is not { Off: > 0 } drill) return null;
+        // One measurement is no upper bound, so it is doubled.
+        if (drill.Visible is { } delay) return delay > AfterAnswer(s.Config.Timers) ? delay * 2 : null;
+        // Without a measurement, the device may be as late as a drill allows.
+        return UnneededFences.OrderLasts;
     }
 }

@@ -60,7 +60,7 @@ public sealed class HardwareTests
         var s = State(driver);
         var host = s.Config.Hosts[A];
         s = s with { Config = s.Config with { Hosts = s.Config.Hosts.SetItem(A, host with { Fencing = host.Fencing.RemoveAt(0) }) } };
-        Assert.Equal(settle, DrillRules.Advice(s, A, Sec(10)).Settle?.TotalSeconds);
+        Assert.Equal(settle, DrillRules.Advice(s, A, Sec(10), boot: TimeSpan.Zero).Settle?.TotalSeconds);
     }
 
     /// <summary>applejack has the chassis, and a device with this driver as its second level.</summary>

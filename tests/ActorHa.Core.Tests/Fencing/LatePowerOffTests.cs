@@ -114,7 +114,8 @@ public sealed class LatePowerOffTests
     public void A_power_on_order_that_a_fence_has_overtaken_fails_no_drill()
     {
         var site = Ordered(TheSite().Sees(A, Verdict.Silent)).And(Asks(A, B), new DrillBegan(A, E(5), B, "operator"), Switches(A, B));
-        Recovered(site.And(Ended(site), FencedBy(Proof.Device))).Decides().ThenNothing("powered on when no power-off command can still take effect");
+        var measured = FencedBy(Proof.Device) with { Proof = new(Proof.Device, [], Sec(0.1)) };
+        Recovered(site.And(Ended(site), measured)).Decides().ThenNothing("powered on when no power-off command can still take effect");
         site.Later(5.1).Decides().ThenRecords<PowerOnOrdered>();
     }
 

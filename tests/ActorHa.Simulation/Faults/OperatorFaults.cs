@@ -96,6 +96,8 @@ internal static class OperatorFaults
     private static Action? Drill(WorldModel w, SimMember m, Fault f)
     {
         var host = Host(w, m, f);
+        // Every third drill meets a device that cuts the power 5 to 17 s after its answer.
+        if (f.Salt % 3 == 0) w.Chassis.DrillLatency ??= TimeSpan.FromMilliseconds(5000 + (f.Salt % 12000));
         foreach (var vm in w.Journal.State.Vms.Keys.Where(vm => w.Journal.State.Owns(host, vm))) m.Command(new MoveVm(vm, null, Name));
         for (var s = 1; s <= 6; s++) w.Time.After(TimeSpan.FromSeconds(s * 10), () => { if (w.Journal.State.Host(host).Drilled is null) m.Command(new DrillHost(host, Name)); });
         return null;

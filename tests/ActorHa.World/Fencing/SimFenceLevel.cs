@@ -18,6 +18,7 @@ public sealed class SimFenceLevel(WorldModel world)
     private readonly List<Action> _held = [];
     private readonly HashSet<(SimMember By, SimMachine Target)> _lied = [];
     private readonly Dictionary<SimMachine, Instant> _strikes = [];
+    private readonly LateDrillCuts _lateCuts = new(world);
     private bool _once;
     private long _boots = 1;
     private Instant _started;
@@ -60,6 +61,9 @@ public sealed class SimFenceLevel(WorldModel world)
 
     /// <summary>Time from SET to darkness.</summary>
     public TimeSpan OffLatency { get; set; } = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Takes the place of <see cref="OffLatency"/> in drills, see <see cref="LateDrillCuts"/>; null = it does not.</summary>
+    public TimeSpan? DrillLatency { get; set; }
 
     /// <summary>How long a BMC or a plug's meter still shows a host as running after it has lost its power.</summary>
     public TimeSpan ShowsOffAfter { get; set; }
@@ -183,6 +187,7 @@ public sealed class SimFenceLevel(WorldModel world)
         world.Time.After(there, () =>
         {
             took = Takes();
+            if (took && !Ignores && !Swapped && DrillLatency is { } late && _lateCuts.TryAdd(target, late, () => Hit(target, by))) return;
             if (took && !Ignores) _strikes[Slot(target)] = world.Time.Now + OffLatency;
             Effect();
         });
@@ -195,7 +200,8 @@ public sealed class SimFenceLevel(WorldModel world)
     }
 
     /// <summary>An order to switch it off came in time and was taken, and its power is still to be cut by it.</summary>
-    internal bool IsAboutToStrike(SimMachine machine) => _strikes.TryGetValue(machine, out var at) && at > world.Time.Now;
+    internal bool IsAboutToStrike(SimMachine machine) =>
+        (_strikes.TryGetValue(machine, out var at) && at > world.Time.Now) || _lateCuts.IsPending(machine);
 
     /// <summary>Switches a slot on.</summary>
     internal void On(SimMember by, SimMachine target, Action<PowerCommandEnded> told)

@@ -270,6 +270,7 @@ public sealed class Player
             case "delay": c.Delay = w.Seconds(2); break;
             case "slow-agent": c.SlowAgent = w.Seconds(2); break;
             case "latency": c.OffLatency = w.Seconds(2); break;
+            case "shows-off-after": c.ShowsOffAfter = w.Seconds(2); break;
             case "on-again": c.OnAgain = w[2] == "never" ? null : w.Seconds(2); break;
             case "reads": c.Odd = w[2] == "truth" ? null : w.OneOf<Power>(2); break;
             default: throw w.Unknown();

@@ -10,6 +10,9 @@ public sealed class FenceExecutor(Timers timers, Instant started)
 {
     private const string OnlyItsAgent = "it responds, only its agent is down";
 
+    /// <summary>How long a drill waits for an accepted power-off. It ends before the drill's own time limit of a minute.</summary>
+    private static readonly TimeSpan DrillWaits = TimeSpan.FromSeconds(45);
+
     private readonly DeviceSpeed _speed = new();
     private readonly PowerCommandLog _commands = new();
     private readonly RepeatSchedule _repeats = new();
@@ -67,6 +70,18 @@ public sealed class FenceExecutor(Timers timers, Instant started)
 
     /// <summary>How long a reading says what the power is before a command.</summary>
     private TimeSpan ReadingLasts => Timers.SuspectAfter + (_speed.Call(Timers) * 2);
+
+    /// <summary>Whether a drill's device has accepted a power-off, so that its delay is being measured.</summary>
+    private bool IsMeasuring => Order.IsDrill && _commands.IsAnyAccepted;
+
+    private TimeSpan LevelTimeout
+    {
+        get
+        {
+            var usual = _speed.LevelTimeout(Timers) * (1 + Math.Min(Order.Level, 8));
+            return IsMeasuring && usual < DrillWaits ? DrillWaits : usual;
+        }
+    }
 
     private int Level => Order.Level % Math.Max(1, _target.Levels);
 
@@ -188,6 +203,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         }
 
         if (outcome.Answered && _commands.Count == 1) ReportProgress(now - _commands.LastBegan, now);
+        KeepTurnWhileMeasuring();
         Read(now);
     }
 
@@ -305,13 +321,12 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     {
         _repeats.CountReading(now, Timers.Settle);
         var elapsed = now - _orderedAt;
-        var levelTimeout = _speed.LevelTimeout(Timers) * (1 + Math.Min(Order.Level, 8));
 
         // An accepted power-off is given time to work, because a second one could take effect after the proof.
         var mayStillWork = IsPoweringOff && _commands.MayStillWork(now);
 
         if (AwaitsHeartbeats(now)) ReadLater(Timers.Settle, now);
-        else if (elapsed > levelTimeout)
+        else if (elapsed > LevelTimeout)
             FailLevel($"{_commands.Count} power command(s) in {elapsed.TotalSeconds:0} s, last reading {_lastAnswer}");
         else if (_repeats.IsDue && !mayStillWork) RepeatCommand(now);
         else ReadLater(PollingPause(now), now);
@@ -382,8 +397,20 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         _speed.Answered(callTook);
         if (!NeedsDeviceAlone) return;
         var call = _speed.Call(Timers);
-        _nextStepBy = now + (call * 2);
-        ReportWorking($"its device takes {Spans.Of(call)} for a call");
+        ExtendTurn(now + (call * 2), $"its device takes {Spans.Of(call)} for a call");
+    }
+
+    /// <summary>A member that took the drill over could not measure from the first command.</summary>
+    private void KeepTurnWhileMeasuring()
+    {
+        if (IsMeasuring) ExtendTurn(_orderedAt + LevelTimeout, "its device has accepted the power-off, and the drill measures the delay");
+    }
+
+    private void ExtendTurn(Instant until, string why)
+    {
+        if (until <= _nextStepBy) return;
+        _nextStepBy = until;
+        ReportWorking(why);
     }
 
     /// <summary>Reports at once, because this member may be gone before the fence ends.</summary>

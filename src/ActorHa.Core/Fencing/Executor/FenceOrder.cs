@@ -10,4 +10,11 @@ namespace ActorHa.Core;
 /// <param name="Listen">
 /// It was decided by a member that had heard nobody until just now, so the fencer first waits for signs of life.
 /// </param>
-public sealed record FenceOrder(long Switch, Epoch Request, Incarnation Incarnation, int Level, bool SwitchOn, bool StandDown, bool Listen);
+public sealed record FenceOrder(long Switch, Epoch Request, Incarnation Incarnation, int Level, bool SwitchOn, bool StandDown, bool Listen)
+{
+    /// <summary>It is the power-off of a drill, which waits for a late device in order to measure it.</summary>
+    public bool IsDrill { get; init; }
+
+    /// <summary>An earlier entry has authorised a power-off for the same request, and may be the one that takes effect.</summary>
+    public bool FollowsAnAttempt { get; init; }
+}

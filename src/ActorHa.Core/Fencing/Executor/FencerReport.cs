@@ -15,7 +15,7 @@ public sealed record FencerReport(long Switch, int Level, FencerOutcome Outcome,
     /// <summary>How long after the proof an answered command may still cut the power, because a slow device got several.</summary>
     public TimeSpan StrikesFor { get; init; }
 
-    /// <summary>While it is working with a slow device: by when the next step is due.</summary>
+    /// <summary>While it is working with a slow device, or measures one in a drill: by when the next step is due.</summary>
     public Instant? NextStepBy { get; init; }
 
     /// <summary>The fencer has stood down because the device refused a command.</summary>

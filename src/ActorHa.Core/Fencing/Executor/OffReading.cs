@@ -11,5 +11,15 @@ internal sealed record OffReading(Instant Asked, Instant Ended, PowerReading Rea
             $"off: {Reading.Detail} [{Reading.Source}]",
             $"off again after {(now - Ended).TotalMilliseconds:0} ms: {second.Detail} [{second.Source}]",
         ],
-        commands.TookEffectAfter);
+        Delay(order, commands));
+
+    /// <summary>See <see cref="Proof.Visible"/>.</summary>
+    private TimeSpan? Delay(FenceOrder order, PowerCommandLog commands)
+    {
+        if (order.FollowsAnAttempt) return null;
+        if (commands.TookEffectAfter is { } measured) return measured;
+        // The failure detector may have requested this reading before the device answered the command.
+        var isAfterOnlyCommand = commands.Count == 1 && Asked >= commands.LastBegan;
+        return isAfterOnlyCommand ? TimeSpan.Zero : null;
+    }
 }

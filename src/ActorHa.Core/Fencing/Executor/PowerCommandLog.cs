@@ -28,6 +28,9 @@ internal sealed class PowerCommandLog
 
     public bool AreAllAnswered { get; private set; } = true;
 
+    /// <summary>Whether the device has accepted at least one of them.</summary>
+    public bool IsAnyAccepted { get; private set; }
+
     public bool IsLastUnanswered { get; private set; }
 
     public bool IsInFlight { get; private set; }
@@ -52,6 +55,7 @@ internal sealed class PowerCommandLog
         Entry = entry;
         Count = 0;
         AreAllAnswered = true;
+        IsAnyAccepted = false;
         IsLastUnanswered = false;
         TookEffectAfter = null;
         _firstEnded = null;
@@ -76,6 +80,7 @@ internal sealed class PowerCommandLog
         if (!outcome.Answered) AreAllAnswered = false;
         _firstEnded ??= now;
         _awaitsEffect = outcome is { Answered: true, Refused: false };
+        if (_awaitsEffect) IsAnyAccepted = true;
     }
 
     /// <summary>A reading that was requested at that time has said "off".</summary>
