@@ -19,7 +19,8 @@ public sealed class StoredKeyDiffTests
         cluster.vms.mail.health.probes.smtp { tcp = "192.0.2.25:25" }
         """).Whole() with
     {
-        Notify = ClusterConfig.None.Notify.Add("ops", new("command", ImmutableSortedDictionary<string, string>.Empty.Add("timeout", "10s"))),
+        Notify = ClusterConfig.None.Notify.Add(
+            "ops", new("command", ImmutableSortedDictionary<string, string>.Empty.Add("timeout", "10s"))),
     };
 
     [Fact]

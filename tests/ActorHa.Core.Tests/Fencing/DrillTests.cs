@@ -44,7 +44,8 @@ public sealed class DrillTests
         c.Later(25).And(Joins(B, 2)).Decides().ThenNothing("it is starting up");
         c.Later(1).And(Admits(B, 2));
         var told = c.Decides().ThenBecause("drill of rainbowdash: good: proven off after 0.50 s").ThenBecause("joined at 30.50 s, admitted at 31.50 s")
-            .ThenBecause("settle = 200ms is enough").ThenRecords<DrillEnded>(e => e is { Grade: DrillGrade.Good, Settle: { } s } && s == Sec(0.2));
+            .ThenBecause("settle = 200ms is enough")
+            .ThenRecords<DrillEnded>(e => e is { Grade: DrillGrade.Good, Settle: { } s } && s == Sec(0.2));
         c.AndMine([.. told.Findings.Next!.Events]).Decides().ThenQuiet();
         Assert.Equal(DrillGrade.Good, c.State.Host(B).Drilled!.Grade);
         // An order of a person is no fault of the host.
