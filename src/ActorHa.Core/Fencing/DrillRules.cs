@@ -14,6 +14,10 @@ internal static class DrillRules
     /// <summary>A host that is not back after this has failed its drill: servers test their memory for minutes.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
 
+    /// <summary>Why a drill ends when its host stays away.</summary>
+    internal static readonly string DidNotJoin =
+        $"it did not join within {Patience.TotalMinutes:0} min: look at its console, where the firmware may be waiting for a key";
+
     /// <summary>
     /// The self-test's guest gets this long to start elsewhere. Its storage locks are dropped only while its host is off.
     /// </summary>
@@ -103,7 +107,7 @@ internal static class DrillRules
             if (d.Admitted > 0 && d.Executor == v.Self) return Passed(s, v, host, d);
             if (v.SinceLearned(d.Index) > Patience + (d.Executor == v.Self ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter))
             {
-                var failure = d.Joined > 0 ? "it joined, but may not run VMs" : $"it did not join within {Patience.TotalMinutes:0} min";
+                var failure = d.Joined > 0 ? "it joined, but may not run VMs" : DidNotJoin;
                 return End(host, DrillGrade.Failed, failure, null);
             }
             if (d.Executor != v.Self) continue;

@@ -66,7 +66,7 @@ public sealed class DrillTests
         var off = Began(out a).And(new HostFenced(a.Request, B, I(1), Seen));
         off.And(new PowerOnOrdered(B, W, RunOf(W), Op), new PowerOnEnded(B, false, "no answer")).Decides().ThenBecause("it could not be switched on: no answer");
         Began(out a).And(new HostFenced(a.Request, B, I(1), Seen), new PowerOnOrdered(B, W, RunOf(W), Op), new PowerOnEnded(B, true, ""))
-            .Later(20.1 * 60).Decides().ThenBecause("it did not join within 20 min");
+            .Later(20.1 * 60).Decides().ThenBecause("it did not join within 20 min: look at its console");
     }
 
     [Fact]

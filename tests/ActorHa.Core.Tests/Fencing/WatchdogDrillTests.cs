@@ -130,7 +130,7 @@ public sealed class WatchdogDrillTests
     {
         Aborts(Site().After(Order).Later(61), "has not opened its watchdog");
         var c = Drilled(Timer).And(Began(2), new WatchdogLeftUnfed(B, Timer), new WatchdogDrillTimed(B, Sec(10))).Later(1201);
-        Aborts(c, "did not join within 20 min");
+        Aborts(c, "did not join within 20 min: look at its console");
         c.Settle();
         Assert.Null(WatchdogProtection.WhyNot(c.State, B));
     }

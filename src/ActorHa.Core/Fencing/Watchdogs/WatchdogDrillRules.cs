@@ -53,8 +53,7 @@ internal static class WatchdogDrillRules
             if (drill.Observer == v.Self && Measure(s, v, host, drill) is { } measured) return measured;
             if (drill.Timer is null && v.SinceLearned(drill.Index) > StartsWithin)
                 return Abort(host, "it has not opened its watchdog within a minute");
-            if (v.SinceLearned(drill.Index) > DrillRules.Patience)
-                return Abort(host, $"it did not join within {DrillRules.Patience.TotalMinutes:0} min");
+            if (v.SinceLearned(drill.Index) > DrillRules.Patience) return Abort(host, DrillRules.DidNotJoin);
             no.Say(host.Value, $"{host} is in a watchdog drill: waiting for it to be reset, and to boot");
         }
         return null;
