@@ -182,6 +182,14 @@ public sealed partial class WatchdogRuleTests
     }
 
     [Fact]
+    public void Two_proofs_keep_the_delay_that_the_device_has_shown()
+    {
+        var delay = TimeSpan.FromSeconds(3);
+        var c = Silent(two: true).And(new FenceHalfProven(E(5), A, I(1), AProof with { Visible = delay }));
+        ThatSeesAgain(c.Later(37)).Decides().ThenRecords<HostFenced>(f => f.Proof.Visible == delay);
+    }
+
+    [Fact]
     public void A_host_that_owns_nothing_needs_no_second_proof()
     {
         var c = WithDogs(two: true).And(Arms(A)).And(Asks(B, W, person: "operator")).As(A).AndMine(Switches(B, A)).Sees(v => v with { Watchdog = Live }).Sees(B, Verdict.PoweredOff);

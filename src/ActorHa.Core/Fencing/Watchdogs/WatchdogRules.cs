@@ -36,7 +36,7 @@ internal static class WatchdogRules
                 $"{v.Self} has known both for more than {wait.TotalSeconds:0.00} s",
             ];
             var proof = r.Half is { } half
-                ? new Proof($"{half.Method} and {Method}", says) { WasRunning = half.WasRunning }
+                ? new Proof($"{half.Method} and {Method}", says, half.Visible) { WasRunning = half.WasRunning }
                 : new Proof(Method, says);
             Event fenced = new HostFenced(r.Number, host, r.Incarnation, proof);
             var takes = Takeover.Takes(s.Evolve([fenced], s.Index + 1), v);
