@@ -16,6 +16,8 @@ internal sealed record SelfTestTarget(string Host, bool HasDevice, IReadOnlyList
 /// <summary>The self-test as the operator confirms it. The plan is saved until the clean-up is complete.</summary>
 internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget> Targets, bool PullsCord)
 {
+    private static readonly TimeSpan FirstCheckTimeout = TimeSpan.FromMinutes(1);
+
     /// <summary>The targets whose watchdog does not count yet, and is drilled first.</summary>
     public IReadOnlyList<string> Undrilled { get; init; } = [];
 
@@ -30,6 +32,7 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
     public static async Task<SelfTestPlan> MakeAsync(ClusterOperator cluster, string storage, string? only, bool moves, bool pullsCord)
     {
         var status = await cluster.StatusAsync();
+        if (WhyUnchecked(status) is not null) status = await cluster.WaitAsync(FirstCheckTimeout, WhyUnchecked);
         if (Vm(status, TestGuest.Name) is not null)
             throw new ProcedureException($"{TestGuest.Name} exists already: if no test is running, add --clean-up");
         var hosts = Hosts(status).FindAll(host => host != status.Member && host == (only ?? host));
@@ -69,6 +72,16 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
             if (isReplicated && !answer.IsReplicated) throw new ProcedureException($"{host} cannot test ZFS replication: upgrade it first");
         }
         return this with { IsReplicated = isReplicated };
+    }
+
+    /// <summary>A member that has just joined does not know yet whether a slow device lacks only its drill.</summary>
+    private static string? WhyUnchecked(StatusDto status)
+    {
+        var host = status.Members.FirstOrDefault(member => member.Verdict == "alive" && IsUnchecked(member.Protection));
+        return host is null ? null : $"the fence device of {host.Name} has passed no check yet: {host.Protection!.Detail}";
+
+        static bool IsUnchecked(ProtectionDto? protection) =>
+            protection is { Ready: false, ProvenAgeMs: null, Levels.Count: > 0, Watchdog: not { IsOnlyFence: true } };
     }
 
     private static bool IsTooOld(MemberWordDto member) =>

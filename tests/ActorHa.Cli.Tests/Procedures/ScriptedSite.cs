@@ -17,7 +17,12 @@ internal sealed class ScriptedSite : IAsyncDisposable
     private ScriptedSite(FakeAgent agent)
     {
         _agent = agent;
-        Get(ApiContract.Status, _ => Status);
+        Get(ApiContract.Status, _ =>
+        {
+            var status = Status;
+            AfterStatus();
+            return status;
+        });
         Get(ApiContract.Forecast, _ => new ForecastDto(false, 0, []));
         Get(ApiContract.Site, _ => new SiteDto(true, "", [.. Members.Keys.Select(Report)], []));
         Get(ApiContract.StandbyPlan, query => new StandbyPlanDto([.. Vms.Values.Where(vm => vm.Host == query["host"]).Select(Plan)]));
@@ -48,6 +53,8 @@ internal sealed class ScriptedSite : IAsyncDisposable
 
     /// <summary>Is called after each act, before it is answered.</summary>
     public Action<string> AfterAct { get; set; } = _ => { };
+
+    public Action AfterStatus { get; set; } = () => { };
 
     /// <summary>The notifications that the commands have asked for, as JSON.</summary>
     public IEnumerable<string> Notices =>

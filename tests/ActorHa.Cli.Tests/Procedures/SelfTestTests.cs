@@ -109,6 +109,25 @@ public sealed class SelfTestTests
         else Assert.Contains(why, verdict);
     }
 
+    [Fact]
+    public async Task The_first_check_of_a_slow_plug_is_awaited()
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        var host = site.Members["rainbowdash"];
+        var waiting = new ProtectionDto(false, "no drill", 0) { Levels = [new("level 1 (shelly)", IsDrilled: false)] };
+        site.Members[host.Name] = host with { Protection = waiting };
+        var answers = 0;
+        site.AfterStatus = () =>
+        {
+            if (++answers == 3) site.Members[host.Name] = host with { Protection = waiting with { ProvenAgeMs = 0 } };
+        };
+        site.Vms.Clear();
+
+        var (_, plan, _) = await site.RunAsync(Test);
+
+        Assert.Contains("the fence device of rainbowdash is drilled", plan);
+    }
+
     private static ProtectionDto WatchdogAlone(string? whyNot) =>
         new(whyNot is null, whyNot ?? "", 0) { Watchdog = new(IsOnlyFence: true, "/dev/watchdog0", 36, whyNot, Drill: null) };
 
