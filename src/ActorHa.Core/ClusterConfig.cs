@@ -249,6 +249,20 @@ public sealed record Policies
     /// <summary>A host that has lost that link is fenced if no VM leaves it for so long, although one could.</summary>
     [Since("0.4.0")]
     public TimeSpan IsolationLimit { get; init; } = TimeSpan.FromMinutes(2);
+
+    /// <summary>What becomes of the writes that a failover to a replica has left behind, if there is no room for a copy.</summary>
+    [Since("0.8.0")]
+    public UnsentWritesPolicy UnsentWrites { get; init; }
+}
+
+/// <summary>What becomes of unsent writes for which the old host has no room.</summary>
+public enum UnsentWritesPolicy
+{
+    /// <summary>They stay on its disks, and their job waits for an operator.</summary>
+    Keep,
+
+    /// <summary>They are given up if their loss was known, and within <see cref="VmConfig.MaxDataLoss"/>.</summary>
+    KeepIfRoom,
 }
 
 /// <summary>What becomes of a fenced host.</summary>

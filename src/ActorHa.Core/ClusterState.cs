@@ -137,6 +137,9 @@ public sealed record ClusterState
     /// <summary>Changes one VM.</summary>
     public ClusterState With(VmName vm, Func<VmState, VmState> change) => this with { Vms = Vms.SetItem(vm, change(Vm(vm))) };
 
+    /// <summary>Whether a host was fenced too often to be powered on without a person.</summary>
+    internal bool IsQuarantined(HostState h) => h.Fences >= Config.Policies.MaxFences;
+
     /// <summary>Whether that boot of the host has ended. By rule 5, a proof applies to one boot.</summary>
     public bool IsOver(MemberName host, Incarnation boot)
     {

@@ -9,6 +9,12 @@ public static class NewSiteSettings
     /// <summary>Outlasts a link that negotiates again, and a host that stalls under load.</summary>
     public static readonly TimeSpan SuspectAfter = TimeSpan.FromSeconds(10);
 
+    /// <summary>A failover to a replica loses writes, so a site without shared storage gives a silent host this long.</summary>
+    public static readonly TimeSpan SuspectAfterWithReplicas = TimeSpan.FromSeconds(30);
+
+    /// <summary>The time that a replicated guest's fenced host gets to boot, and to come back with all writes.</summary>
+    public static readonly TimeSpan WaitForHost = TimeSpan.FromMinutes(3);
+
     /// <summary>A host that ActorHa has powered off comes back without a person.</summary>
     public const PowerOnPolicy PowerOnAfterFence = PowerOnPolicy.Restore;
 
@@ -28,8 +34,23 @@ public static class NewSiteSettings
         return watchdog with { FeedFor = FeedForWithOneLink, TakeoverWithin = TimeSpan.FromSeconds(Math.Ceiling(slowest.TotalSeconds)) };
     }
 
+    /// <summary>Whether all guests that fail over have replicas, and there is one.</summary>
+    public static bool HasOnlyReplicas(ClusterConfig config) =>
+        config.Vms.Values.Any(vm => vm.MaxDataLoss is not null) && config.Vms.Values.All(vm => !vm.Failover || vm.MaxDataLoss is not null);
+
+    /// <summary>The <c>suspect-after</c> of a new site with these guests.</summary>
+    public static TimeSpan SuspectAfterOf(ClusterConfig config) => HasOnlyReplicas(config) ? SuspectAfterWithReplicas : SuspectAfter;
+
     /// <summary>A configuration with these settings.</summary>
-    public static ClusterConfig ApplyTo(ClusterConfig config) => config with
+    public static ClusterConfig ApplyTo(ClusterConfig config) => HasOnlyReplicas(config) ? ForReplicas(ForAny(config)) : ForAny(config);
+
+    private static ClusterConfig ForReplicas(ClusterConfig config) => config with
+    {
+        Timers = config.Timers with { SuspectAfter = SuspectAfterWithReplicas, AgentGrace = SuspectAfterWithReplicas },
+        Policies = config.Policies with { UnsentWrites = UnsentWritesPolicy.KeepIfRoom },
+    };
+
+    private static ClusterConfig ForAny(ClusterConfig config) => config with
     {
         Timers = config.Timers with { SuspectAfter = SuspectAfter },
         Policies = config.Policies with { PowerOnAfterFence = PowerOnAfterFence },

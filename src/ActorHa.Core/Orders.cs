@@ -65,9 +65,12 @@ public sealed record Orders(
 
     private static ReplicationOrder? ReplicationFor(ClusterState s, View v, VmName vm, VmState state)
     {
-        if (state.Replication?.StepOf(s, v.Self) is not { } open || !v.Permits(open.Permission)) return null;
+        if (state.Replication is not { } r || r.StepOf(s, v.Self) is not { } open || !v.Permits(open.Permission)) return null;
         if (!s.Config.Vms.TryGetValue(vm, out var config)) return null;
-        return new(open.Permission.Index, open.Step, config.Driver, config.Definition);
+        return new(open.Permission.Index, open.Step, config.Driver, config.Definition)
+        {
+            IsToStop = KeepingRules.IsToStop(s, vm, r, open.Step),
+        };
     }
 
     private static VmOrder OrderFor(ClusterState s, View v, VmName vm, VmState state)

@@ -32,6 +32,9 @@ public sealed class VmSupervisorActor(
 
     private VmOrdered? _lastOrder;
 
+    /// <summary>Ends the replication step that was begun last.</summary>
+    private Action? _stopReplicating;
+
     /// <inheritdoc/>
     protected override void PreStart()
     {
@@ -83,9 +86,10 @@ public sealed class VmSupervisorActor(
                     Pipe(_ => StartAsync(start), why => new VmStarted(start.Epoch, false, 0, why));
                     break;
                 case ReplicateVm replication:
-                    Pipe(
-                        _ => ReplicateAsync(replication.Order),
-                        why => new VmReplicated(replication.Order.Index, new(why)));
+                    Replicate(replication.Order);
+                    break;
+                case StopReplicatingVm:
+                    _stopReplicating?.Invoke();
                     break;
                 case StopVm stop:
                     Pipe(_ => StopAsync(stop), why => new VmStopped(false, why));
@@ -111,8 +115,15 @@ public sealed class VmSupervisorActor(
         Pipe(async _ => Answer(await answer), why => Answer(new(MigrationOutcome.Failed, why)));
     }
 
-    private async Task<VmMessage> ReplicateAsync(ReplicationOrder order) =>
-        new VmReplicated(order.Index, await hypervisor.ReplicateAsync(vm, order, CancellationToken.None));
+    private void Replicate(ReplicationOrder order)
+    {
+        // A source without a timer needs no disposal.
+        var stop = new CancellationTokenSource();
+        _stopReplicating = stop.Cancel;
+        Pipe(
+            async _ => new VmReplicated(order.Index, await hypervisor.ReplicateAsync(vm, order, stop.Token)),
+            why => new VmReplicated(order.Index, new(why)));
+    }
 
     private async Task<VmMessage> StartAsync(StartVm start)
     {

@@ -17,6 +17,20 @@ public static class DiskWarnings
             select finding with { Guest = vm.Key.Value };
     }
 
+    /// <summary>The finding for this host's replicated guests whose job would wait for an operator after a failover.</summary>
+    public static IEnumerable<FindingDto> OfRoomForCopies(ClusterState s, View v)
+    {
+        if (s.Config.Policies.UnsentWrites != UnsentWritesPolicy.Keep) yield break;
+        var guests = v.Storage.Where(vm => vm.Value.Replication is { LacksRoomForCopy: true }).Select(vm => vm.Key.Value).ToList();
+        if (guests.Count == 0) yield break;
+        yield return new(
+            "pool-room",
+            v.Self.Value,
+            IsSerious: false,
+            $"its pool has no room for a copy of {UnprotectedGuests.List(guests)}, so after a failover replication would wait for you",
+            "free space in that pool, or give such writes up: actorha config set policies.unsent-writes=keep-if-room");
+    }
+
     /// <summary>The findings for one guest, except for disks that an operator has declared shared.</summary>
     internal static IEnumerable<FindingDto> Of(string guest, MemberName host, DiskFacts facts, IReadOnlyList<string> declared)
     {

@@ -49,7 +49,9 @@ public static class DoctorModule
                 Unfenced = [.. view.Protections.Where(check => !check.Value.Ready).Select(check => check.Key)],
                 IsObserving = state.IsObserving,
             };
-            var storage = Delays(state, self).Concat(DiskWarnings.OfStoppedVms(state, view));
+            var storage = Delays(state, self)
+                .Concat(DiskWarnings.OfStoppedVms(state, view))
+                .Concat(DiskWarnings.OfRoomForCopies(state, view));
             var grown = MemoryChecks.GrownVms(state.Config, view.Described.Values);
             cluster.LocalStatus.Bridges = GuestBridges.Of(machine);
             var guests = storage.Concat(grown).Concat(StrandedGuests.Of(state, view));

@@ -38,7 +38,7 @@ public sealed class StorageMonitor(
     private long _rounds;
 
     /// <summary>Why the last look at a VM's disks has failed, as the end of "… which lacks"; null = it has not.</summary>
-    public string? FailureOf(VmName vm) => _failures.TryGetValue(vm, out var why) ? $"storage that answers ({why})" : null;
+    public string? FailureOf(VmName vm) => _failures.GetValueOrDefault(vm);
 
     /// <summary>Checks periodically until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(Round, time, () => LookAsync(cancel), cancel, atOnce: false);
@@ -65,9 +65,11 @@ public sealed class StorageMonitor(
             if (open.Count == MaxAtOnce) await AwaitAsync(open, cancel);
         }
         await AwaitAsync(open, cancel);
-        // After a failed check, the previous findings stay valid.
         foreach (var (vm, look) in _looks)
+        {
             if (look is { Found: null, Facts.IsCompletedSuccessfully: true }) _facts = _facts.SetItem(vm, look.Found = await look.Facts);
+            else if (look.Facts.Exception?.InnerException is { } failure) NoteFailedLook(vm, failure);
+        }
         var hasLooked = await _unmanaged.LookAsync(s, Round, cancel);
         if (_facts != before || hasLooked) tell(new(_facts) { UnmanagedReplicas = _unmanaged.Facts });
     }
@@ -78,26 +80,37 @@ public sealed class StorageMonitor(
     private async Task<DiskFacts> LookAtAsync(VmName vm, Subject subject, CancellationToken cancel)
     {
         var definition = subject.Definition;
-        var facts = await LookAtDisksAsync(vm, definition, cancel);
+        var facts = await NoteFailureAsync(vm, "storage that answers", storage.LookAtDisksAsync(vm, definition, cancel));
         if (readModel.Now is { State: var s } && DrbdCopies.IsLeftPrimary(s, self, vm, facts))
             await storage.ReleaseDisksAsync(vm, definition, cancel);
-        if (subject.Replication is null) return facts;
-        return facts with { Replication = await replication.LookAtReplicationAsync(vm, definition, cancel) };
+        if (subject.Replication is not null)
+        {
+            var look = replication.LookAtReplicationAsync(vm, definition, cancel);
+            facts = facts with { Replication = await NoteFailureAsync(vm, "a replica that it can read", look) };
+        }
+
+        _failures.TryRemove(vm, out _);
+        return facts;
     }
 
-    private async Task<DiskFacts> LookAtDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel)
+    private async Task<T> NoteFailureAsync<T>(VmName vm, string lack, Task<T> look)
     {
         try
         {
-            var facts = await storage.LookAtDisksAsync(vm, definition, cancel);
-            _failures.TryRemove(vm, out _);
-            return facts;
+            return await look;
         }
         catch (IOException e)
         {
-            _failures[vm] = e.Message;
+            _failures[vm] = $"{lack} ({e.Message})";
             throw;
         }
+    }
+
+    /// <summary>After a failed look, the previous findings stay valid. Those of a replica also say why they are getting old.</summary>
+    private void NoteFailedLook(VmName vm, Exception failure)
+    {
+        if (_facts.GetValueOrDefault(vm) is not { Replication: { } last } facts || last.LookFailure == failure.Message) return;
+        _facts = _facts.SetItem(vm, facts with { Replication = last with { LookFailure = failure.Message } });
     }
 
     private Subject SubjectOf(ClusterState s, VmName vm, VmConfig config)

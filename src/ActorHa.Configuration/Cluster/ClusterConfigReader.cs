@@ -162,6 +162,7 @@ public static class ClusterConfigReader
             "shutdown", ("release", ShutdownPolicy.Release), ("freeze", ShutdownPolicy.Freeze), ("migrate", ShutdownPolicy.Migrate)),
         NewGuests = section.OneOf(
             "new-guests", ("warn", NewGuestPolicy.Warn), ("protect", NewGuestPolicy.Protect), ("ignore", NewGuestPolicy.Ignore)),
+        UnsentWrites = section.OneOf("unsent-writes", ("keep", UnsentWritesPolicy.Keep), ("keep-if-room", UnsentWritesPolicy.KeepIfRoom)),
         NfsEviction = section.Boolean("nfs-eviction"),
         ClearMmp = section.Boolean("clear-mmp"),
         WitnessFences = section.Boolean("witness-fences"),

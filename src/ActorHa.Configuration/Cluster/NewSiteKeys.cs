@@ -27,18 +27,30 @@ public static class NewSiteKeys
         "A running host that ActorHa has powered off is powered on again.",
         StayOff);
 
+    private static readonly NewSiteKey SuspectAfterWithReplicas = SuspectAfter with
+    {
+        Value = Units.Print(NewSiteSettings.SuspectAfterWithReplicas),
+        Effect = "A failover to a replica loses writes, so a host with power outlasts a longer stall or loss of its link.",
+    };
+
+    private static readonly NewSiteKey KeepIfRoom = new(
+        "policies.unsent-writes",
+        "keep-if-room",
+        "After a failover, replication goes on even if the old host has no room for a copy of the lost writes.",
+        Risk: "");
+
     /// <summary>What <c>init</c> and the imports write.</summary>
     public static IReadOnlyList<NewSiteKey> All => [SuspectAfter, PowerOn];
+
+    /// <summary>What they write instead where Proxmox VE has ZFS, and no shared storage.</summary>
+    public static IReadOnlyList<NewSiteKey> WithReplicas =>
+        [SuspectAfterWithReplicas, AgentGraceFor(SuspectAfterWithReplicas), PowerOn, KeepIfRoom];
 
     /// <summary>The keys in which an existing site is less patient or does not fit its network, unless it has accepted that.</summary>
     public static IEnumerable<NewSiteKey> MissingIn(ClusterConfig config)
     {
-        if (config.Timers.SuspectAfter < NewSiteSettings.SuspectAfter && !config.AcceptedRisks.Contains(ShortTimers))
-        {
-            yield return SuspectAfter;
-            if (config.Timers.AgentGrace < NewSiteSettings.SuspectAfter)
-                yield return SuspectAfter with { Key = "timers.agent-grace", Effect = "It may not be shorter than suspect-after." };
-        }
+        if (!config.AcceptedRisks.Contains(ShortTimers))
+            foreach (var key in MissingPatience(config)) yield return key;
         if (config.Policies.PowerOnAfterFence == PowerOnPolicy.StayOff && !config.AcceptedRisks.Contains(StayOff)) yield return PowerOn;
         if (config.AcceptedRisks.Contains(WatchdogTimes)) yield break;
         foreach (var key in config.Hosts.Keys.SelectMany(host => OfWatchdog(config, host))) yield return key;
@@ -51,6 +63,24 @@ public static class NewSiteKeys
         if (fitting.Challenge != timers.Challenge) yield return ("timers.challenge", Units.Print(fitting.Challenge));
         if (fitting.SuspectAfter != timers.SuspectAfter) yield return ("timers.suspect-after", Units.Print(fitting.SuspectAfter));
     }
+
+    private static IEnumerable<NewSiteKey> MissingPatience(ClusterConfig config)
+    {
+        var wanted = NewSiteSettings.SuspectAfterOf(config);
+        var suspectAfter = NewSiteSettings.HasOnlyReplicas(config) ? SuspectAfterWithReplicas : SuspectAfter;
+        if (config.Timers.SuspectAfter < wanted)
+        {
+            yield return suspectAfter;
+            if (config.Timers.AgentGrace < wanted) yield return AgentGraceFor(suspectAfter);
+        }
+
+        const string Effect = "Its fenced host first gets the time to boot, and to come back with all writes.";
+        foreach (var (vm, _) in config.Vms.Where(vm => vm.Value is { MaxDataLoss: not null, WaitForHost.Ticks: 0 }))
+            yield return new($"vms.{vm}.wait-for-host", Units.Print(NewSiteSettings.WaitForHost), Effect, ShortTimers);
+    }
+
+    private static NewSiteKey AgentGraceFor(NewSiteKey suspectAfter) =>
+        suspectAfter with { Key = "timers.agent-grace", Effect = "It may not be shorter than suspect-after." };
 
     private static IEnumerable<NewSiteKey> OfWatchdog(ClusterConfig config, MemberName host)
     {

@@ -111,6 +111,7 @@ public static class ConfigDiff
         ("shutdown", Word(p.Shutdown)), ("migration-timeout", Units.Print(p.MigrationTimeout)),
         ("freeze-at-most", p.FreezeAtMost is { } most ? Units.Print(most) : "none"), ("new-guests", Word(p.NewGuests)),
         ("nfs-eviction", YesNo(p.NfsEviction)), ("nfs-command", p.NfsCommand ?? "none"), ("clear-mmp", YesNo(p.ClearMmp)),
+        ("unsent-writes", p.UnsentWrites == UnsentWritesPolicy.Keep ? "keep" : "keep-if-room"),
         ("guest-link", p.GuestLink), ("isolation-limit", Units.Print(p.IsolationLimit)), ("witness-fences", YesNo(p.WitnessFences)),
     ];
 

@@ -33,6 +33,9 @@ public sealed class ProxmoxStorage(ProxmoxSection section)
     /// <summary>The kinds of content that it takes.</summary>
     public IReadOnlyList<string> Contents => section.List("content");
 
+    /// <summary>Whether it is enabled, and takes guests' disks. Without a list of contents, all but a backup server do.</summary>
+    public bool TakesDisks => !IsDisabled && (Contents.Count == 0 ? Type != "pbs" : Contents.Intersect(["images", "rootdir"]).Any());
+
     /// <summary>Whether its volumes are plain files below <see cref="Root"/>.</summary>
     public bool HasFiles => Type is "dir" or "btrfs" || Mounted.Contains(Type);
 

@@ -113,13 +113,12 @@ public static class ZfsReplicaHosts
         return r.CompleteIn(s) is { } complete && s.Owns(complete.Host, vm);
     }
 
-    /// <summary>Whether <c>wait-for-host</c> still gives a VM's lost source time to come back.</summary>
-    internal static bool IsSourceAwaited(ClusterState s, View v, VmName vm) =>
-        s.Vm(vm) is { Replication: { } r, Wanted: true }
-        && r.EndIn(s) is { At: not null, IsOrderly: false } end
-        && r.ChosenIn(s) is null
-        && r.CompleteIn(s) is null
-        && v.SinceLearned(end.Index) < s.Config.Vms[vm].WaitForHost;
+    /// <summary>Why the copy of a host that lacks a disk cannot be chosen, and what that host has instead.</summary>
+    internal static string WhyNoChoice(VmName vm, VmReplication r, MemberName host)
+    {
+        var instead = r.On(host).Kept is [.., var kept] ? $", and has only its kept copy {kept.Name} (docs/replication.md)" : "";
+        return $"{host} lacks a disk of {vm}{instead}";
+    }
 
     /// <summary>Why a VM waits for its source, with both ways out.</summary>
     internal static string WhyWait(ClusterState s, VmName vm, VmReplication r)
@@ -131,17 +130,26 @@ public static class ZfsReplicaHosts
         var config = s.Config.Vms[vm];
         var reasons = Others(s, config, r).Where(host => s.Host(host).IsLiving).Select(host => WhyNot(s, config, r, host) + LossOn(host));
         var why = string.Concat(reasons.Where(reason => reason.Length > 0).Distinct().Select(reason => $"; {reason}"));
-        var wayOut = DrbdCopies.WayOut(vm, "HOST");
-        var advice = JoinAdvice(s, r) is { } join
-            ? $"{join}. Once it is off, {wayOut}"
-            : $"{SilenceOf(s, r)}Bring {r.Source} back to lose nothing, or {wayOut}";
-        return $"waits for {r.Source}, which alone has its newest data{why}. {advice}";
+        return $"waits for {r.Source}, which alone has its newest data{why}. {Advice(s, vm, r)}";
 
         string LossOn(MemberName host) => WhyNot(s, config, r, host) is not null && r.EndIn(s) is { At: { } at } end
             && r.On(host).Reported > end.Index && r.ReportOf(s, host)?.Snapshot is { } snapshot
             ? $" ({host} has the writes until {Time(snapshot.TakenAt)}, "
                 + $"and lacks at most {Spans.Rounded(snapshot.LossAt(at))})"
             : "";
+    }
+
+    /// <summary>Only a host that has all disks is offered for <c>--use-copy-on</c>.</summary>
+    private static string Advice(ClusterState s, VmName vm, VmReplication r)
+    {
+        var hosts = Others(s, s.Config.Vms[vm], r).ToLookup(host => r.LacksDiskOn(s, host));
+        var lacks = string.Concat(hosts[true].Select(host => $". {WhyNoChoice(vm, r, host)}"));
+        var wayOut = DrbdCopies.WayOut(vm, lacks.Length > 0 ? string.Join('|', hosts[false]) : "HOST");
+        var hasNoWayOut = lacks.Length > 0 && !hosts[false].Any();
+        if (JoinAdvice(s, r) is { } join) return hasNoWayOut ? $"{join}{lacks}" : $"{join}. Once it is off, {wayOut}{lacks}";
+
+        var back = $"{SilenceOf(s, r)}Bring {r.Source} back";
+        return hasNoWayOut ? $"{back}{lacks}" : $"{back} to lose nothing, or {wayOut}{lacks}";
     }
 
     /// <summary>
@@ -182,7 +190,8 @@ public static class ZfsReplicaHosts
         return WhyNoReplica(s, config, r, host, ReplicaUse.Failover);
     }
 
-    private static string? FailedTakeover(VmReplication r, MemberName host) =>
+    /// <summary>Why a host's takeover keeps failing; null = it does not.</summary>
+    internal static string? FailedTakeover(VmReplication r, MemberName host) =>
         r.On(host).Failed is { Step.Action: ReplicationAction.TakeOver, Count: >= MaxFailedTakeovers } failed ? failed.Reason : null;
 
     private static IEnumerable<MemberName> Others(ClusterState s, VmConfig config, VmReplication r) =>

@@ -15,9 +15,6 @@ internal static class AutomaticPowerOn
         _ => false,
     };
 
-    /// <summary>Whether the host was fenced too often to be powered on without a person.</summary>
-    public static bool IsQuarantined(ClusterState s, HostState h) => h.Fences >= s.Config.Policies.MaxFences;
-
     /// <summary>Whether <c>restore</c> is to give the host its power back, now or later.</summary>
     public static bool IsOwed(ClusterState s, MemberName host)
     {
@@ -58,5 +55,5 @@ internal static class AutomaticPowerOn
     private static bool WasRunningByItsProof(HostState h) => IsFencedByDevice(h) && h.SwitchedOff!.WasRunning;
 
     private static bool IsAwaitedByReplica(ClusterState s, View v, MemberName host) =>
-        s.Derived.FollowedReplicas.Any(vm => s.Vm(vm).Replication?.Source == host && ZfsReplicaHosts.IsSourceAwaited(s, v, vm));
+        s.Derived.FollowedReplicas.Any(vm => s.Vm(vm).Replication?.Source == host && SourceWait.Lasts(s, v, vm));
 }

@@ -16,7 +16,7 @@ public sealed record PowerOnOutlook(string Sentence, string? Command = null)
 
         if (!isDue && !AutomaticPowerOn.IsOwed(s, host))
             return new($"{host} stays off, because {WhyUnwanted(s, h)}. When it is ready, run:", powerOn);
-        if (AutomaticPowerOn.IsQuarantined(s, h))
+        if (s.IsQuarantined(h))
             return new($"{host} stays off, because it was fenced {h.Fences} times. To end that, run:", $"actorha host release {host}");
         if (!isDue && AutomaticPowerOn.AwaitsRestartOfSite(s, v, h))
             return new(

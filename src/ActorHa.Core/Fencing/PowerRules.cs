@@ -130,7 +130,7 @@ internal static class PowerRules
             if (h.PowerOn is { } order && !(order.Executor == v.Self && order.Run != v.Run)
                 && v.SinceLearned(order.Index) < s.Config.Timers.TakeoverAfter * 4) continue;
             if (s.Maintenance is not null) { no.Say(host.Value, $"{host} is not powered on: maintenance is on"); continue; }
-            if (AutomaticPowerOn.IsQuarantined(s, h))
+            if (s.IsQuarantined(h))
             {
                 no.Alarm(
                     AlarmKind.Quarantine,
@@ -157,7 +157,7 @@ internal static class PowerRules
     public static IEnumerable<MemberName> AgainWithoutQuorum(ClusterState s, View v) =>
         from host in s.Hosts.Keys
         where AutomaticPowerOn.IsDueByPolicy(s, v, host)
-        where s.Maintenance is null && !AutomaticPowerOn.IsQuarantined(s, s.Host(host))
+        where s.Maintenance is null && !s.IsQuarantined(s.Host(host))
         where IsDue(v, host) && WhyNotWithoutQuorum(s, v, host) is null
         where HypervisorQuorum.WhyNoAutomaticPowerOn(s, v, host) is null
         select host;

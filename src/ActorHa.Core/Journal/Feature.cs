@@ -88,6 +88,9 @@ public sealed class Feature
     /// <summary>The record of a file on NFS has <see cref="DiskIdentity.NfsId"/>.</summary>
     public static Feature NfsIds { get; } = new("0.7.0");
 
+    /// <summary>Outdated disks are copied aside instead of renamed, and a host's report says whether it lacks a disk.</summary>
+    public static Feature CopiesAside { get; } = new("0.8.0");
+
     /// <summary>Its name in a message.</summary>
     public string Name { get; }
 

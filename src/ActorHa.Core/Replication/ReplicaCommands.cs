@@ -16,6 +16,7 @@ internal static class ReplicaCommands
         if (host == r.Source && r.Chosen is null) return Decision.Refused($"{host} has the newest data of {vm}: use actorha vm start {vm}");
         if (IsInUse(s, vm, r)) return Decision.Refused($"{vm} is on {s.Vm(vm).Owner!.Host}: first run actorha vm stop {vm}");
         if (Eligibility.Of(Purpose.UseCopy, s, v, vm, host) is { } obstacle) return Decision.Refused(obstacle.Text);
+        if (r.LacksDiskOn(s, host)) return Decision.Refused(ZfsReplicaHosts.WhyNoChoice(vm, r, host));
         if (WhyBusy(s, vm, r, host) is { } busy) return Decision.Refused($"{busy}: wait until that is over");
 
         var chosen = new ReplicaChosen(vm) { Host = host };
@@ -25,7 +26,7 @@ internal static class ReplicaCommands
         var mayDiffer = host == r.Source || r.On(host).Outdated is not null || r.Chosen is not null || s.Vm(vm).IsReplicaUnknown;
         var isSourceOff = r.EndIn(s)?.At is not null;
         if (!isSourceOff && !(mayDiffer && ReplicaSources.IsUp(s, v, r.Source))) return NotProvenOff(r);
-        return Accept(c, r, chosen);
+        return Accept(c, r, [chosen, .. KeepingRules.Unbound(v, vm, r, host)]);
     }
 
     /// <summary>Decides <c>actorha replica discard</c>.</summary>
@@ -33,7 +34,7 @@ internal static class ReplicaCommands
     {
         if (!s.Config.Vms.ContainsKey(c.Vm)) return Decision.Refused($"there is no VM {c.Vm}");
         var r = s.Vm(c.Vm).Replication;
-        if (r?.Hosts.FirstOrDefault(h => h.Value.Kept.Any(kept => kept.Name == c.Copy)) is not (var host, { } copies))
+        if (r?.Hosts.FirstOrDefault(h => Has(h.Value)) is not (var host, { } copies))
             return Decision.Refused($"no host keeps a copy {PlainText.Short(c.Copy)} of {c.Vm}: see actorha replica list");
         if (copies.GivenUp.Contains(c.Copy)) return Decision.Already($"{host} is to discard the copy {c.Copy} of {c.Vm} already");
         if (!s.Host(r.Source).IsLiving)
@@ -42,6 +43,9 @@ internal static class ReplicaCommands
             "replica discard",
             $"{c.Operator} gives up the copy {c.Copy} of {c.Vm} on {host}",
             new KeptCopyGivenUp(c.Vm, host, c.Copy, c.Operator));
+
+        // Writes for which there is no room are still on the outdated disks.
+        bool Has(HostReplica on) => on.Kept.Any(kept => kept.Name == c.Copy) || (on.Outdated == c.Copy && s.AllHave(Feature.CopiesAside));
     }
 
     /// <summary>Members before 0.7.0 know a choice only of the host with the configuration, or while the source is off.</summary>
@@ -61,12 +65,12 @@ internal static class ReplicaCommands
         return Accept(c, r, new VmSourceEnded(vm, end with { AcceptedOn = host }));
     }
 
-    private static Decision Accept(UseCopy c, VmReplication r, Event choice)
+    private static Decision Accept(UseCopy c, VmReplication r, params Event[] choice)
     {
         // A takeover that has failed is tried again at once.
         Event[] again = r.On(c.Host) is { Failed: not null, Step: null } ? [new ReplicationStepEnded(c.Vm, c.Host, null)] : [];
         var because = $"{c.Operator} accepts the loss of whatever the copy of {c.Vm} on {c.Host} lacks";
-        return Decision.Record("use copy", because, [choice, new VmWanted(c.Vm, true, c.Operator), .. again]);
+        return Decision.Record("use copy", because, [.. choice, new VmWanted(c.Vm, true, c.Operator), .. again]);
     }
 
     private static Decision NotProvenOff(VmReplication r) =>
@@ -85,6 +89,7 @@ internal static class ReplicaCommands
     {
         if (r.Takeover is { Host: var other } && other != host) return $"{other} is preparing its copy of {vm}";
         if (r.StepOf(s, r.Source)?.Step is { Action: ReplicationAction.Migrate } step) return $"{vm} is being sent to {step.Peer}";
-        return r.StepOf(s, host)?.Step.Action == ReplicationAction.Keep ? $"{host} is renaming its disks of {vm}" : null;
+        var isRenaming = r.StepOf(s, host)?.Step is { Action: ReplicationAction.Keep, Aside: null };
+        return isRenaming ? $"{host} is renaming its disks of {vm}" : null;
     }
 }

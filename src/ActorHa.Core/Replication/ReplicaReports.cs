@@ -54,6 +54,9 @@ internal static class ReplicaReports
         if (r.On(host).Step is not null)
             return Record($"{host} was lost while it took {vm} over", new ReplicationStepEnded(vm, host, "the host was lost"));
         if (host == r.Source) return Record($"{host} still has the current data of {vm}", new VmTakeoverDropped(vm));
+        // The configuration on a host with an outdated copy does not show that a takeover has put it there, so that begins again.
+        if (facts?.Home == host && r.Chosen == host && r.On(host).Outdated is not null)
+            return Record($"{host} was interrupted while it took {vm} over, and begins again", new VmTakeoverDropped(vm));
         // The old files of a third host may have put the configuration there.
         if (facts?.Home is not { } home || home == host) return null;
         // A host that is down may have moved the configuration in its own files, and those may win when it returns.
@@ -70,6 +73,7 @@ internal static class ReplicaReports
         var report = new ReplicaReport(s.Host(self).Joined, use, problem, r.CurrentOn(self, facts.Snapshot));
         var exact = report with { Former = r.FormerOn(self, facts.Snapshot) };
         if (exact.Former is not null && s.AllHave(Feature.FormerSnapshots)) report = exact;
+        if (facts.LacksDisk && s.AllHave(Feature.CopiesAside)) report = report with { LacksDisk = true };
         var (known, hasSameCopies) = (r.ReportOf(s, self), Names(facts.Kept) == Names(r.On(self).Kept));
         // Once the source is lost, the snapshot decides between hosts, and says what an operator would give up.
         var isKnown = end?.At is null
@@ -99,8 +103,12 @@ internal static class ReplicaReports
             return (ReplicaUse.Move, $"the clock of {r.Source} is ahead of that of {self}");
         return snapshot.TakenAt >= ZfsReplicaHosts.Oldest(config, end)
             ? (ReplicaUse.Failover, null)
-            : (ReplicaUse.Move, $"the replica on {self} is older than max-data-loss");
+            : (ReplicaUse.Move, WhyOld(self, facts));
     }
+
+    private static string WhyOld(MemberName self, ReplicationFacts facts) => facts.LookFailure is { } failure
+        ? PlainText.Short($"{self} cannot read its replica: {failure}")
+        : $"the replica on {self} is older than max-data-loss";
 
     /// <summary>
     /// Whether a replica that would do after the source's end can only have been sent again by the source. A source that boots and

@@ -68,13 +68,20 @@ internal static class ReplicaSources
         return Decision.Record("replica", $"{vm} may write on {r.Source} again", new VmReplicaCompleted(vm, null));
     }
 
-    /// <summary>Ends the choice of a copy when people may run the VM on its source. A takeover would give up those writes.</summary>
+    /// <summary>
+    /// Ends the choice of a copy when people may run the VM on its source, because a takeover would give up those writes. It also ends
+    /// when the source is up and the takeover of a replica keeps failing. A copy with writes of its own stays chosen: after a recovery it
+    /// may be the newer one.
+    /// </summary>
     public static Decision? ChoiceOverruled(ClusterState s, VmName vm, VmReplication r)
     {
         if (r.Chosen is not { } host || r.Takeover is not null) return null;
         var isOver = s.IsObserving || Presence.HasProcess(s, vm, r.Source) || !s.Config.Hosts.ContainsKey(host);
-        if (!isOver) return null;
-        return Decision.Record("replica", $"{vm} no longer waits for the copy on {host}", new ReplicaChosen(vm) { Host = r.Source });
+        var isSourceNewer = s.Host(r.Source).IsLiving && r.On(host).Outdated is null;
+        var failure = isSourceNewer ? ZfsReplicaHosts.FailedTakeover(r, host) : null;
+        if (!isOver && failure is null) return null;
+        var why = failure is null ? "" : $", which cannot be used: {failure}";
+        return Decision.Record("replica", $"{vm} no longer waits for the copy on {host}{why}", new ReplicaChosen(vm) { Host = r.Source });
     }
 
     /// <summary>Whether the VM runs here, and this host has looked since. The hypervisor's files need not be readable for that.</summary>

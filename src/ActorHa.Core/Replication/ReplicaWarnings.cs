@@ -28,6 +28,9 @@ internal static class ReplicaWarnings
             if (copy.Failed is { } failed) yield return $"{host} could not {failed.Step.Describe(vm)}: {failed.Reason}";
             if (r.ReportOf(s, host) is { Use: ReplicaUse.NoRoom }) yield return $"its job to {host} stays disabled until there is room";
             if (copy.Outdated is null) continue;
+            if (copy.Failed is { Step.Aside: not null })
+                yield return $"its job to {host} stays disabled until that succeeds, "
+                    + $"or actorha replica discard {vm} {copy.Outdated} gives the unsent writes up";
             yield return s.Vm(vm).Home == host
                 ? $"its configuration is on {host}, whose copy is outdated: do not migrate it, but move that file back to {r.Source}, "
                     + $"or {DrbdCopies.WayOut(vm, host.Value)}"
@@ -51,7 +54,7 @@ internal static class ReplicaWarnings
     {
         if (s.Vm(vm) is not { Wanted: true, Active: false, Owner.Host: var owner } state || !s.IsOwned(vm) || owner == r.Source)
             return null;
-        if (ZfsReplicaHosts.IsSourceAwaited(s, v, vm))
+        if (SourceWait.Lasts(s, v, vm))
             return $"waits up to {Spans.Of(s.Config.Vms[vm].WaitForHost)} for {r.Source} to come back with its newest data "
                 + $"({DrbdCopies.WayOut(vm, owner.Value)})";
         // Its takeover waits too, and the start order says so.
@@ -60,6 +63,7 @@ internal static class ReplicaWarnings
         if (r.On(owner).Failed is { Step.Action: ReplicationAction.TakeOver } failed && v.SinceLearned(state.Since) >= Grace)
         {
             var advice = ZfsReplicaHosts.JoinAdvice(s, r) is { } join ? $". {join}" : "";
+            if (r.Chosen == owner) advice += $". actorha vm start {vm} --use-copy-on {r.Source} takes that choice back";
             return $"waits until {owner} can prepare its replica, which is tried again: {failed.Reason}{advice}";
         }
         var isUnderWay = r.StepOf(s, r.Source) is not null && (r.Source == v.Self || v.Peer(r.Source).IsHeard);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 
 namespace ActorHa.Core;
 
@@ -26,6 +27,15 @@ public sealed record ReplicationFacts
     /// <summary>The newest snapshot that all its replicated disks have on this host; null = none.</summary>
     public ReplicaSnapshot? Snapshot { get; init; }
 
+    /// <summary>One of its replicated disks does not exist on this host.</summary>
+    public bool LacksDisk { get; init; }
+
+    /// <summary>It is on this host, whose pool would have no room for a copy of its disks after a failover.</summary>
+    public bool LacksRoomForCopy { get; init; }
+
+    /// <summary>Why the newest look has failed, so that these facts are older; null = it has not.</summary>
+    public string? LookFailure { get; init; }
+
     /// <summary>The copies that this host has kept after failovers, by name.</summary>
     public ImmutableArray<KeptCopy> Kept { get; init; } = [];
 
@@ -36,7 +46,7 @@ public sealed record ReplicationFacts
     public string? Immovable { get; init; }
 
     /// <summary>
-    /// Whether a pool can take the missing replicas of all its guests. A tenth of it stays free: guests on thin volumes get write errors
+    /// Whether a pool can take these replicas or copies. A tenth of it stays free: guests on thin volumes get write errors
     /// in a full pool, and the host's own file system may be there too.
     /// </summary>
     public static bool HasRoom(IEnumerable<long> missing, long free, long size) => missing.Sum() <= free - (size / 10);
@@ -78,8 +88,16 @@ public sealed record ReplicaSnapshot(string Name, DateTimeOffset TakenAt)
 /// <param name="Bytes">The space that they take.</param>
 public sealed record KeptCopy(string Name, DiskSet Volumes, long Bytes)
 {
+    private const string NameFormat = "yyyyMMdd-HHmmss";
+
+    /// <summary>When the disks with this name became outdated; null if ActorHa has not given that name.</summary>
+    public static DateTimeOffset? TimeOf(string name) =>
+        DateTimeOffset.TryParseExact(name, NameFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? time
+            : null;
+
     /// <summary>The name for the disks that were outdated at that time.</summary>
-    internal static string NameAt(DateTimeOffset time) => FormattableString.Invariant($"{time.UtcDateTime:yyyyMMdd-HHmmss}");
+    internal static string NameAt(DateTimeOffset time) => time.UtcDateTime.ToString(NameFormat, CultureInfo.InvariantCulture);
 
     /// <summary>Whether the disks with this name were outdated by that time.</summary>
     internal static bool IsBefore(string name, DateTimeOffset time) => string.CompareOrdinal(name, NameAt(time)) <= 0;

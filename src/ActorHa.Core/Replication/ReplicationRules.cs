@@ -56,10 +56,10 @@ internal static class ReplicationRules
     private static ReplicationStep? Next(ClusterState s, View v, VmName vm, VmReplication r)
     {
         // These steps only save data, so they wait neither for the host's admission nor for the end of a maintenance.
-        var protection = JobRules.Disabling(s, v, vm, r) ?? Keeping(s, v, vm, r);
+        var protection = JobRules.Disabling(s, v, vm, r) ?? KeepingRules.Keeping(s, v, vm, r);
         if (s.Maintenance is not null || !s.Host(v.Self).IsFit) return protection;
         var data = v.Self == r.Source ? Migration(s, v, vm, r) ?? TakingBack(s, v, vm, r) : Takeover(s, v, vm, r);
-        return data ?? protection ?? JobRules.Enabling(s, v, vm, r) ?? LastRun(s, v, vm, r) ?? Discarding(v, r);
+        return data ?? protection ?? JobRules.Enabling(s, v, vm, r) ?? LastRun(s, v, vm, r) ?? KeepingRules.Discarding(s, v, r);
     }
 
     private static ReplicationStep? Migration(ClusterState s, View v, VmName vm, VmReplication r)
@@ -76,7 +76,7 @@ internal static class ReplicationRules
         var isChosen = r.Chosen == v.Self;
         var isSourceReady = r.EndIn(s)?.At is not null || (isChosen && IsIdle(s, v, vm, r, r.Source));
         if (r.Takeover is not null || !isSourceReady) return null;
-        if (!NeedsItsData(Purpose.TakeOver, s, v, vm, v.Self) || ZfsReplicaHosts.IsSourceAwaited(s, v, vm)) return null;
+        if (!NeedsItsData(Purpose.TakeOver, s, v, vm, v.Self) || SourceWait.Lasts(s, v, vm)) return null;
         if (ReplicaReports.FactsSince(v, vm, 0) is not { } facts) return null;
         // Old files may have put the configuration on a third host.
         var peer = isChosen && facts.Home is { } home && home != v.Self && r.On(home).Outdated is not null ? home : r.Source;
@@ -128,22 +128,8 @@ internal static class ReplicationRules
         && v.Vms.GetValueOrDefault(vm)?.IsGone == true
         && Eligibility.Of(purpose, s, v, vm, owner) is null;
 
-    /// <summary>While the source is down, the disks stay in place: an operator may have to go back to them.</summary>
-    private static ReplicationStep? Keeping(ClusterState s, View v, VmName vm, VmReplication r)
-    {
-        if (r.On(v.Self).Outdated is not { } name || !s.Host(r.Source).IsLiving || !v.Peer(r.Source).IsHeard) return null;
-        // An operator may still choose this copy: after a recovery, and until an earlier choice has been carried out.
-        if (s.Vm(vm).IsReplicaUnknown || r.Chosen is not null) return null;
-        // Under maintenance the driver's own search for a process has to do.
-        if (Presence.Of(s, vm, v.Self).Reason is not (PresenceReason.None or PresenceReason.Unguarded)) return null;
-        return ReplicaReports.FactsSince(v, vm, r.Changed)?.Home == r.Source ? new(Keep) { Copy = name } : null;
-    }
-
     private static ReplicationStep? LastRun(ClusterState s, View v, VmName vm, VmReplication r) =>
         v.Self == r.Source && ZfsReplicaHosts.TargetOfLastRun(s, vm, r) is { } target ? new(Send) { Peer = target } : null;
-
-    private static ReplicationStep? Discarding(View v, VmReplication r) =>
-        r.On(v.Self).GivenUp is [var copy, ..] ? new(Discard) { Copy = copy } : null;
 
     private static bool IsSettled(ClusterState s, View v, VmName vm, VmReplication r, FailedStep failed) => failed.Step.Action switch
     {
@@ -170,8 +156,9 @@ internal static class ReplicationRules
         if (step.Action == TakeOver && (r.Source == step.Peer || r.Chosen == v.Self))
         {
             var changed = ReplicaSources.Changed(s, v, vm, v.Self, answer.Snapshot);
-            return Decision.Record("replica-used", changed.Describe(), ended, changed);
+            return Decision.Record("replica-used", changed.Describe(), [ended, changed, .. KeepingRules.Bound(s, r, changed)]);
         }
+        if (step.Aside is not null) return Decision.Record("replica-step", KeepingRules.Describe(v.Self, vm, step, answer), ended);
         if (step is { Action: Send, Peer: { } target } && answer.Snapshot is { } snapshot && HasStayedStopped(s, v, vm, r))
         {
             var completed = new VmReplicaCompleted(vm, new(target, s.Host(v.Self).Joined, snapshot));

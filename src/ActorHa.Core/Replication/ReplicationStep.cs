@@ -15,7 +15,7 @@ public enum ReplicationAction
     /// <summary>Have the hypervisor migrate the stopped VM, which replicates it a last time and then moves the configuration.</summary>
     Migrate,
 
-    /// <summary>Give this host's outdated disks other names, which no job touches.</summary>
+    /// <summary>Keep this host's outdated disks under names that no job touches: see <see cref="ReplicationStep.Aside"/>.</summary>
     Keep,
 
     /// <summary>Destroy a kept copy.</summary>
@@ -51,6 +51,10 @@ public sealed record ReplicationStep(ReplicationAction Action)
     /// <summary>The name of the copy to keep or discard: digits and hyphens.</summary>
     public string? Copy { get; init; }
 
+    /// <summary>How the disks are copied to that name; null = they are renamed.</summary>
+    [Since("0.8.0")]
+    public CopyTerms? Aside { get; init; }
+
     /// <summary>The jobs to disable or enable. For a takeover, which disables all: those to enable again later.</summary>
     public ImmutableArray<string> Jobs { get; init; } = [];
 
@@ -85,7 +89,11 @@ public sealed record ReplicationStep(ReplicationAction Action)
 /// <param name="Step">What to do.</param>
 /// <param name="Driver">The VM's hypervisor.</param>
 /// <param name="Definition">The VM's definition.</param>
-public sealed record ReplicationOrder(long Index, ReplicationStep Step, string Driver, string Definition);
+public sealed record ReplicationOrder(long Index, ReplicationStep Step, string Driver, string Definition)
+{
+    /// <summary>The step is to end as soon as it can. Only copying disks aside takes long enough for that.</summary>
+    public bool IsToStop { get; init; }
+}
 
 /// <summary>What became of a step. Nothing of it takes effect later.</summary>
 /// <param name="Failure">Why it has failed; null = it is done.</param>
@@ -96,10 +104,19 @@ public sealed record ReplicationAnswer(string? Failure)
 
     /// <summary>After a takeover or a run: the newest snapshot that all disks have; null = none.</summary>
     public ReplicaSnapshot? Snapshot { get; init; }
+
+    /// <summary>After copying disks aside: what has become of their unsent writes.</summary>
+    public CopyOutcome Copied { get; init; }
+
+    /// <summary>The older copies that were destroyed to make room for that.</summary>
+    public ImmutableArray<string> Replaced { get; init; } = [];
 }
 
 /// <summary>Carry out a step; answer with <see cref="VmReplicated"/>.</summary>
 public sealed record ReplicateVm(ReplicationOrder Order) : VmEffect;
+
+/// <summary>End the step that is being carried out. Its answer still comes.</summary>
+public sealed record StopReplicatingVm : VmEffect;
 
 /// <summary>The driver's answer to the order with this index.</summary>
 public sealed record VmReplicated(long Index, ReplicationAnswer Answer) : VmMessage;

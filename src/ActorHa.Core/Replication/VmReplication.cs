@@ -74,6 +74,9 @@ public sealed record VmReplication(MemberName Source, long Since)
     public ReplicaReport? ReportOf(ClusterState s, MemberName host) =>
         On(host).Report is { } report && !s.IsOver(host, report.Incarnation) && Since > s.Restored ? report : null;
 
+    /// <summary>Whether a host has reported that one of the disks does not exist there, so that its copy cannot be chosen.</summary>
+    internal bool LacksDiskOn(ClusterState s, MemberName host) => ReportOf(s, host) is { LacksDisk: true };
+
     /// <summary>The step that a host may be carrying out; null = none.</summary>
     public OpenStep? StepOf(ClusterState s, MemberName host) =>
         On(host).Step is { } open && !s.IsOver(host, open.Incarnation) ? open : null;
@@ -140,6 +143,10 @@ public sealed record HostReplica
     /// <summary>Those of them that an operator has given up.</summary>
     public ImmutableArray<string> GivenUp { get; init; } = [];
 
+    /// <summary>The names of its copies, kept or not yet, for which <see cref="UnsentWritesBounded"/> was recorded.</summary>
+    [Since("0.8.0")]
+    public ImmutableArray<string> Bounded { get; init; } = [];
+
     /// <summary>The last step that it has begun and not ended.</summary>
     public OpenStep? Step { get; init; }
 
@@ -173,6 +180,10 @@ public sealed record ReplicaReport(Incarnation Incarnation, ReplicaUse Use, stri
     /// <summary>See <see cref="VmReplication.FormerOn"/>.</summary>
     [Since("0.5.0")]
     public ReplicaSnapshot? Former { get; init; }
+
+    /// <summary>See <see cref="ReplicationFacts.LacksDisk"/>.</summary>
+    [Since("0.8.0")]
+    public bool LacksDisk { get; init; }
 }
 
 /// <summary>A step that one agent process has permitted itself.</summary>

@@ -17,6 +17,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     private readonly SignsOfLife _signs = new(started);
     private readonly PeerQueries _queries = new();
     private readonly OffReadings _offReadings = new();
+    private readonly NoLoadReadings _noLoadReadings = new();
 
     // The peer according to the journal.
     private bool _isHost = isHost;
@@ -107,6 +108,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     {
         _queries.OnPowerRead(power, now);
         _offReadings.Add(power, now, LastResponse, _timers.Settle);
+        _noLoadReadings.Add(power, LastResponse);
     }
 
     private bool IsStalled(BeatHeard? beat) => beat?.DecisionLoopAge > _timers.MindTimeout;
@@ -209,6 +211,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
             Power = power?.Power ?? Power.Unknown,
             IsPowerOld = power is not null && _queries.IsPowerOld,
             OffSince = _offReadings.Since(now, LastResponse),
+            DrawsNoPower = _noLoadReadings.AreEnough(now, LastResponse),
             ConfigNumber = _lastValidBeat?.ConfigNumber ?? 0,
             JournalPosition = _lastValidBeat?.JournalPosition ?? 0,
         };

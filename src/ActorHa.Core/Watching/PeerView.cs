@@ -29,6 +29,9 @@ public sealed record PeerView
     /// <summary>That reading may be half a minute old, because the power of a host that is proven off is read seldom.</summary>
     public bool IsPowerOld { get; init; }
 
+    /// <summary>Its plug has shown no load on a closed relay for <see cref="NoLoadReadings.Enough"/>. That proves nothing.</summary>
+    public bool DrawsNoPower { get; init; }
+
     /// <summary>Configuration that it decides by.</summary>
     public long ConfigNumber { get; init; }
 
@@ -85,6 +88,7 @@ public sealed record PeerView
         && EverHeard == other.EverHeard
         && Power == other.Power
         && IsPowerOld == other.IsPowerOld
+        && DrawsNoPower == other.DrawsNoPower
         && ConfigNumber == other.ConfigNumber
         && JournalPosition == other.JournalPosition
         && EchoPosition == other.EchoPosition

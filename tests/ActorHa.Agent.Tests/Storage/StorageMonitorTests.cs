@@ -15,12 +15,13 @@ public sealed class StorageMonitorTests
     private readonly FakeTimeProvider _time = new();
     private readonly ClusterReadModel _readModel = new();
     private readonly List<string> _asked = [];
+    private readonly Replicas _replicas = new();
     private readonly StorageMonitor _monitor;
     private ClusterState _state = PowerOnly.Site(Self, "192.0.2.7");
     private StorageReported? _told;
 
     public StorageMonitorTests() => _monitor =
-        new(Self, new Disks(_asked), UnusedStorage.Replication, _readModel, said => _told = said, _time);
+        new(Self, new Disks(_asked), _replicas, _readModel, said => _told = said, _time);
 
     [Fact]
     public async Task Plain_disks_take_turns_and_hold_up_neither_replicas_nor_a_changed_vm()
@@ -61,9 +62,27 @@ public sealed class StorageMonitorTests
         Assert.Empty(_told.UnmanagedReplicas.Replicas);
     }
 
-    private void Define(string vm, string definition)
+    [Fact]
+    public async Task A_failed_look_at_a_replica_is_reported_in_its_own_words_until_one_succeeds()
     {
-        var config = new VmConfig(0, 64, true, [], 3, default, default, "", "") { Definition = definition };
+        var mail = new VmName("mail");
+        Define("mail", "", maxDataLoss: TimeSpan.FromMinutes(10));
+        await RoundsAsync(6);
+
+        _replicas.Failure = "pool I/O is currently suspended";
+        await RoundsAsync(6);
+        Assert.Equal(_replicas.Failure, _told!.Vms[mail].Replication!.LookFailure);
+        Assert.Contains(_replicas.Failure, _monitor.FailureOf(mail), StringComparison.Ordinal);
+
+        _replicas.Failure = null;
+        await RoundsAsync(6);
+        Assert.Null(_told.Vms[mail].Replication!.LookFailure);
+        Assert.Null(_monitor.FailureOf(mail));
+    }
+
+    private void Define(string vm, string definition, TimeSpan? maxDataLoss = null)
+    {
+        var config = new VmConfig(0, 64, true, [], 3, default, default, "", "") { Definition = definition, MaxDataLoss = maxDataLoss };
         _state = _state with { Config = _state.Config with { Vms = _state.Config.Vms.SetItem(new(vm), config) } };
         _readModel.Publish(new DecisionSnapshot(_state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
     }
@@ -76,6 +95,17 @@ public sealed class StorageMonitorTests
             await _monitor.LookAsync(CancellationToken.None);
             _time.Advance(TimeSpan.FromSeconds(2));
         }
+    }
+
+    private sealed class Replicas : IReplicatesDisks
+    {
+        public string? Failure { get; set; }
+
+        public Task<ReplicationFacts> LookAtReplicationAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
+            Failure is null ? Task.FromResult(new ReplicationFacts()) : Task.FromException<ReplicationFacts>(new IOException(Failure));
+
+        public Task<ReplicationAnswer> ReplicateAsync(VmName vm, ReplicationOrder order, CancellationToken cancel) =>
+            throw new NotSupportedException();
     }
 
     private sealed class Disks(List<string> asked) : IUsesStorage

@@ -30,6 +30,7 @@ public sealed class FeatureTests
         [Feature.LoweredVotes] = new DeviceVoteRecorded(A, default),
         [Feature.DrillOfOneLevel] = new FenceLevelDrilled(A, "", HasCut: true),
         [Feature.TakeoverFromRunningHost] = new ReplicaChosen(Mail) { Host = A },
+        [Feature.CopiesAside] = new VmReplicaReported(Mail, A, new(I(1), default, null, null) { LacksDisk = true }, []),
         [Feature.NfsIds] = new VmStorageRecorded(Mail, new(A, [new("", "", IsExact: false) { NfsId = "id" }], DiskSet.Empty)),
     };
 

@@ -10,6 +10,7 @@ public sealed partial class KernelRules
     {
         var c = TakenOver();
         c.Settle();
+        c = c.And(new VmReplicaReported(Mail, B, new(I(1), ReplicaUse.None, null, null), []));
         return c.And(Joins(A, 2), Admits(A, 2), new HostReported(A, I(2), [])).Sees(A, Verdict.Alive);
     }
 
@@ -55,6 +56,15 @@ public sealed partial class KernelRules
     [Fact]
     public void Rule_26_no_copy_is_discarded_while_it_may_be_the_last() =>
         WithKeptCopy().Lost(B).Commands(new DiscardCopy(Mail, "1", "ann")).ThenNothing("may be the last copy");
+
+    [Fact]
+    public void Rule_25_a_host_that_lacks_a_disk_cannot_be_chosen_and_its_kept_copy_is_named()
+    {
+        var report = new ReplicaReport(I(2), ReplicaUse.None, null, null) { LacksDisk = true };
+        var c = WithKeptCopy().And(new VmReplicaReported(Mail, A, report, [new("1", DiskSet.Empty, 1)]));
+        c = c.And(Asks(B, A), Switches(B, A), Fenced(B)).As(A, life: 2).Sees(B, Verdict.PoweredOff);
+        c.Commands(new UseCopy(Mail, A, "ann")).ThenNothing("applejack lacks a disk of mail, and has only its kept copy 1");
+    }
 
     [Fact]
     public void Rule_26_an_outdated_copy_that_an_operator_chooses_is_not_rolled_back()

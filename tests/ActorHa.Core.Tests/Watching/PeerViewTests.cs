@@ -15,6 +15,7 @@ public sealed class PeerViewTests
         Direct = true,
         Power = Power.On,
         IsPowerOld = true,
+        DrawsNoPower = true,
         ConfigNumber = 3,
         AnsweredAt = new Instant(4),
         JournalPosition = 5,

@@ -45,14 +45,16 @@ public sealed class RoomForAllReplicasTests : IAsyncLifetime
         Assert.False((await _node.LookAtAsync("102")).LacksRoom);
     }
 
-    [NeedsTheory("bash")]
-    [InlineData("1K", true)]
-    [InlineData("100", false)]
-    public async Task A_container_without_a_kept_copy_counts_with_its_configured_size(string size, bool lacksRoom)
+    [NeedsFact("bash")]
+    public async Task A_thin_disk_that_is_added_long_after_a_failover_needs_no_room()
     {
-        _node.Write("pve/.vmlist", """{"ids": {"101": {"node": "hosta", "type": "qemu"}, "103": {"node": "hosta", "type": "lxc"} } }""");
-        _node.Write("pve/nodes/hosta/lxc/103.conf", $"rootfs: tank:subvol-103-disk-0,size={size}\n");
-        _node.Write("pve/replication.cfg", "local: 103-0\n\ttarget hostb\n\tsource hosta\n");
-        Assert.Equal(lacksRoom, (await _node.LookAtAsync("101")).LacksRoom);
+        _node.Write("available", "25");
+        foreach (var id in Ids)
+            foreach (var disk in (int[])[0, 1]) _node.Write($"tank/vm-{id}-disk-{disk}", $"__replicate_{id}-0_100__\n");
+        File.AppendAllText(_node.At("pve/nodes/hosta/qemu-server/101.conf"), "scsi2: tank:vm-101-disk-2,size=500G\n");
+
+        var facts = await _node.LookAtAsync("101");
+
+        Assert.Equal((true, false), (facts.LacksDisk, facts.LacksRoom));
     }
 }

@@ -9,7 +9,8 @@ namespace ActorHa.Drivers.Tests.Proxmox;
 
 /// <summary>
 /// The node hostb in a plain directory, with shell scripts as its programs. A volume is a file that lists its snapshots. At first hosta,
-/// which is off, has one VM with two disks, and its last run has sent only the first.
+/// which is off, has one VM with two disks, and its last run has sent only the first. Each volume takes 10 bytes, and a pool called
+/// <c>usb</c> is suspended.
 /// </summary>
 internal sealed class ScriptedZfsNode
 {
@@ -21,11 +22,13 @@ internal sealed class ScriptedZfsNode
         if [ -e "fails-$1" ]; then cat "fails-$1" >&2; rm "fails-$1"; exit 1; fi
         shopt -s nullglob
         case $call in
+          'zfs list'*usb) echo "cannot open 'usb': pool I/O is currently suspended" >&2; exit 1 ;;
           'zfs list'*snapshot*) for v in tank/*; do sed "s|^|$v@|" "$v"; done ;;
           'zfs list'*)
             [ -d tank ] || { echo "cannot open 'tank': dataset does not exist" >&2; exit 1; }
-            printf 'tank\t-\t0\t%s\n' "$(<available)"
-            for v in tank/*; do printf '%s\t100\t10\t0\n' "$v"; done | sed '/subvol/s/\t100/\t-/' ;;
+            printf 'tank\t-\t%s\t%s\t0\t-\n' "$(<used)" "$(<available)"
+            for v in tank/*; do printf '%s\t100\t10\t0\t0\t%s\n' "$v" "$(grep -x "$v" own-keys || echo -)"; done |
+              sed '/subvol/s/\t100/\t-/' ;;
           'zfs snapshot'*) for s in "${@:2}"; do echo "${s#*@}" >>"${s%@*}"; done ;;
           'zfs hold'*) printf '%s\n' "${@:3}" >>held ;;
           'zfs release'*) grep -qx "$3" held || { echo 'no such tag on this dataset' >&2; exit 1; }; sed -i "\|^$3\$|d" held ;;
@@ -34,6 +37,9 @@ internal sealed class ScriptedZfsNode
           'zfs create'*) touch "$4" ;;
           'zfs rename'*) mv "$2" "$3" ;;
           'zfs destroy'*) rm "$3" ;;
+          'zfs get'*written@*) cat written ;;
+          'zfs send'*) cat "${4%@*}" ;;
+          'zfs recv -u'*) cat >"$5"; . ./after-receiving ;;
           'zfs recv'*) echo receiving; read ;;
           'pvesm import'*) "$PWD/zfs" recv -F -- "${2/://}" || { sleep 0.3; "$PWD/zfs" rollback -r "${2/://}@$3"; } ;;
           'pvesr run'*) for v in tank/*; do echo "__replicate_$3_300__" >>"$v"; done ;;
@@ -56,6 +62,10 @@ internal sealed class ScriptedZfsNode
         Write("calls", "");
         Write("held", "");
         Write("available", "1000");
+        Write("used", "0");
+        Write("written", "4096\n");
+        Write("own-keys", "");
+        Write("after-receiving", "");
         Write("pve/storage.cfg", "zfspool: tank\n\tpool tank\nnfs: nas\nlvmthin: thin\n");
         Write("pve/replication.cfg", "local: ID-0\n\ttarget hostb\n\tsource hosta\n");
         Write("pve/.members", """{"nodelist": {"hosta": {"online": 0}, "hostb": {"online": 1}}}""");
@@ -128,8 +138,8 @@ internal sealed class ScriptedZfsNode
     public async Task<ReplicationFacts> LookAtAsync(string id) =>
         await (await AgentAsync(2)).LookAtReplicationAsync(Vm, new(Kind.Driver, id), default);
 
-    public async Task<ReplicationAnswer> DoAsync(ReplicationStep step, int descriptions = 2) =>
-        await (await AgentAsync(descriptions)).ReplicateAsync(Vm, new(1, step, Kind.Driver, Id), default);
+    public async Task<ReplicationAnswer> DoAsync(ReplicationStep step, int descriptions = 2, CancellationToken cancel = default) =>
+        await (await AgentAsync(descriptions)).ReplicateAsync(Vm, new(1, step, Kind.Driver, Id), cancel);
 
     /// <summary>Notes that a start of the VM has failed on this host with that output, as the driver does.</summary>
     public void NoteFailedStart(string output)

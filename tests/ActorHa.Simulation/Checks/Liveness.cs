@@ -178,12 +178,12 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (!room && !s.IsOwned(vm) && v.Waiting?.StartsWith("waits for ", StringComparison.Ordinal) == true) continue;
             return $"{vm} does not run (owner {v.Owner?.Host.ToString() ?? "none"}, {v.Waiting ?? "no reason recorded"})";
         }
-        var guests = world.Storage.Zfs.Guests;
-        var mayHold = s.Vms.Values.Select(vm => vm.Replication).OfType<VmReplication>()
-            .Any(r => r.Chosen is not null || r.Takeover is not null || r.Hosts.Values.Any(copy => copy.Outdated is not null));
-        var stillHeld = guests.Find(guest => running.Any(host => guest.PoolOf(host).Hold is not null));
+        bool MayHold(VmName vm) => s.Vm(vm).Replication is { } r
+            && (r.Chosen is not null || r.Takeover is not null || r.Hosts.Values.Any(copy => copy.Outdated is not null));
+        var stillHeld = world.Storage.Zfs.Guests
+            .Find(guest => !MayHold(guest.Vm) && running.Any(host => guest.PoolOf(host).Hold is not null));
         // An outdated copy may have been kept a moment ago, and its hold ends only at the host's next look.
-        if (!stays && !mayHold && stillHeld is not null) return $"the disks of {stillHeld.Vm} stay held";
+        if (!stays && stillHeld is not null) return $"the disks of {stillHeld.Vm} stay held";
         var toAbsentHosts = world.Storage.Zfs.Guests.SelectMany(guest => guest.Jobs)
             .Where(job => s.Config.Hosts.ContainsKey(job.Target.Name) && s.Host(job.Target.Name).Joined == Incarnation.None);
         var held = s.Vms.Values.SelectMany(vm => vm.Replication?.HeldJobs ?? []).ToList();

@@ -177,9 +177,13 @@ internal static class ReplicationFaults
         for (var i = 0; i < GuestsOf(kind); i++) world.Storage.Zfs.Replicate(new($"vm{i}"));
     }
 
-    /// <summary>The command for a kept copy, or for one that does not exist.</summary>
-    public static DiscardCopy Discard(WorldModel world, VmName vm, string person) => new(
-        vm, world.Journal.State.Vm(vm).Replication?.Hosts.Values.SelectMany(host => host.Kept).FirstOrDefault()?.Name ?? "none", person);
+    /// <summary>The command for a kept copy, for writes that could not be kept, or else for a copy that does not exist.</summary>
+    public static DiscardCopy Discard(WorldModel world, VmName vm, string person)
+    {
+        var hosts = world.Journal.State.Vm(vm).Replication?.Hosts.Values ?? [];
+        var kept = hosts.SelectMany(host => host.Kept).FirstOrDefault()?.Name;
+        return new(vm, kept ?? hosts.Select(host => host.Outdated).FirstOrDefault(name => name is not null) ?? "none", person);
+    }
 
     private static Fault Draw(Random own) => new(
         20 + (own.NextDouble() * 90), All[own.Next(All.Length)].Name, own.Next(2), 10 + (own.NextDouble() * 60), own.Next(1 << 20));

@@ -132,6 +132,8 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
             };
         var room = Roomy ? Vms : Math.Max(2, Vms * 12 / (10 * Size.Count));
         foreach (var host in b.Hosts.Keys.ToList()) b.Hosts[host] = b.Hosts[host] with { MemoryMb = 64 * room };
+        var givesWritesUp = ReplicationFaults.GuestsOf(Storage) > 0 && OlderMember is null && StartsAtOnce % 2 == 0;
+        if (givesWritesUp) b.Policies = b.Policies with { UnsentWrites = UnsentWritesPolicy.KeepIfRoom };
         b.Policies = b.Policies with { MaxFences = MaxFences, FenceWhenAgentLost = FenceWhenAgentLost, Shutdown = Shutdown, StartsAtOnce = StartsAtOnce, PowerOnAfterFence = PowerOn };
         b.Policies = b.Policies with { WitnessFences = WitnessFences };
         if (Timers is { } timers) b.Timers = timers;

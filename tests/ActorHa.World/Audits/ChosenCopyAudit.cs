@@ -40,6 +40,13 @@ internal sealed class ChosenCopyAudit(WorldModel world) : GuaranteeAudit(world, 
                 if (!isSameGuest || !applied.Config.Hosts.ContainsKey(choice.Host.Name)) _choices.Remove(vm);
             }
 
+        // A replica that its host cannot take over is no longer chosen once the source is back. It has no writes of its own.
+        foreach (var ended in entry.Events.OfType<ReplicaChosen>())
+        {
+            var hasFailed = before.Vm(ended.Vm).Replication is { Chosen: { } host } r && r.On(host) is { Failed: not null, Outdated: null };
+            if (hasFailed && entry.Command != "use copy") Overruled(ended.Vm);
+        }
+
         // In observe mode people fail a replicated VM over with its hypervisor.
         if (entry.Events.OfType<ProtectionEnded>().Any()) World.Storage.Zfs.Guests.ForEach(guest => Overruled(guest.Vm));
     }

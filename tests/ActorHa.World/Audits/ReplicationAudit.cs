@@ -13,6 +13,10 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
     private const int NoticesWithin = 20;
 
     private readonly HashSet<string> _givenUp = [];
+
+    /// <summary>The times of the failovers whose stated loss was within the bound.</summary>
+    private readonly List<DateTimeOffset> _withinBound = [];
+
     private readonly HashSet<DateTimeOffset> _gone = [];
     private readonly List<VmSourceChanged> _stated = [];
     private ImmutableSortedSet<DateTimeOffset> _newest = [];
@@ -33,6 +37,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         _isAccepted |= entry.Command == "use copy" && entry.Events.OfType<VmWanted>().Any(e => e.Vm == replication.Vm);
         var changes = entry.Events.OfType<VmSourceChanged>().Where(e => e.Vm == replication.Vm).ToList();
         _stated.AddRange(changes);
+        _withinBound.AddRange(changes.Where(e => e.Loss <= _config.Vms.GetValueOrDefault(e.Vm)?.MaxDataLoss).Select(e => e.At));
         if (changes.Count > 0) _isMovedByHand = false;
         // In observe mode only people fail over. They may have run the VM on the old source again before an entry could say so.
         _isAccepted |= State.IsObserving && changes.Exists(change => LacksWrites(change.Host));
@@ -88,7 +93,9 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
 
     public void Discarded(string name, SimVolume?[] copy)
     {
-        if (!_givenUp.Contains(name)) Breach($"the copy {name} is discarded, though nobody has given it up");
+        var wasWithinBound = _withinBound.Exists(time => time.ToUnixTimeSeconds() == KeptCopy.TimeOf(name)?.ToUnixTimeSeconds());
+        var isAllowed = wasWithinBound && _config.Policies.UnsentWrites == UnsentWritesPolicy.KeepIfRoom;
+        if (!_givenUp.Contains(name) && !isAllowed) Breach($"the copy {name} is discarded, though nobody has given it up");
         for (var disk = 0; disk < copy.Length; disk++) GiveUp(disk, copy[disk]);
     }
 

@@ -114,6 +114,7 @@ public sealed class Player
             case "disk": _world.Journal.SlowDisk(w.Member, w.Seconds(2)); break;
             case "quota": _world.Journal.Room.Fill(w.Member, w.Number(2) / 100); break;
             case "older-version": _world.Journal.Outdate(w.Member); break;
+            case "installed": w.Member.InstalledVersion = Version.Parse(w[2]); break;
             case "config": Apply(w); break;
             case "put-back" when w.Count > 2: _world.Time.After(w.Seconds(2), _world.Journal.StandIn((int)w.Number(1))!); break;
             case "put-back": _world.Journal.StandIn((int)w.Number(1)); break;
@@ -293,6 +294,7 @@ public sealed class Player
                 case "shutdown": b.Policies = b.Policies with { Shutdown = w.OneOf<ShutdownPolicy>(value) }; break;
                 case "freeze-at-most": b.Policies = b.Policies with { FreezeAtMost = TimeSpan.FromSeconds(w.Number(value)) }; break;
                 case "fencing" when value == "none": foreach (var h in b.Hosts.Keys.ToList()) b.Hosts[h] = b.Hosts[h] with { Fencing = [] }; break;
+                case "unsent-writes": b.Policies = b.Policies with { UnsentWrites = w.OneOf<UnsentWritesPolicy>(value) }; break;
                 case "power-on": b.Policies = b.Policies with { PowerOnAfterFence = w.OneOf<PowerOnPolicy>(value) }; break;
                 case "watchdog": foreach (var h in b.Hosts.Keys.ToList()) b.Hosts[h] = b.Hosts[h] with { Watchdog = new WatchdogConfig("/dev/watchdog0", TimeSpan.FromSeconds(w.Number(value)), false, true) }; break;
                 case "drilled": foreach (var host in _world.Hosts) host.Watchdog.IsDrilled = value == "yes"; break;

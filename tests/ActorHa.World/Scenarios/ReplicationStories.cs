@@ -33,12 +33,16 @@ internal static class ReplicationStories
             case Word.Fails: mail.FailsAfter = 1; break;
             case Word.Also: mail.Zfs.Replicate(new(w[2])); break;
             case Word.Small: mail.Zfs.Shrink(w.MemberAt(2)); break;
+            case Word.Filled: mail.Zfs.Fill(w.Number(2) / 100); break;
+            case Word.Volume: mail.Zfs.WholeVolume = w.Seconds(2); break;
+            case Word.Lose: mail.PoolOf(w.MemberAt(2)).Disks[1] = null; break;
             case Word.Enable: mail.Jobs.ForEach(job => job.Switch(on: true, isByPeople: true)); break;
             case Word.Disable: mail.Jobs.Single(job => job.Target == w.MemberAt(2)).Switch(on: false, isByPeople: true); break;
             case Word.Discard: world.Admin.Command(new DiscardCopy(mail.Vm, Kept(), "operator")); break;
         }
 
-        string Kept() => world.Hosts.SelectMany(host => mail.PoolOf(host).Kept.Keys).First();
+        string Kept() => world.Hosts.SelectMany(host => mail.PoolOf(host).Kept.Keys).FirstOrDefault()
+            ?? world.Journal.State.Vm(mail.Vm).Replication!.Hosts.Values.Select(host => host.Outdated).OfType<string>().First();
     }
 
     /// <summary>Null for an expectation about something else.</summary>
@@ -48,6 +52,7 @@ internal static class ReplicationStories
         {
             "jobs" => mail.Zfs.Guests.SelectMany(guest => guest.Jobs).All(job => job.IsEnabled == w.Is(2, "enabled", "disabled")),
             "kept" => mail.PoolOf(w.MemberAt(2)).Kept.Count == (int)w.Number(3),
+            "sent-whole" => mail.Zfs.SentWhole == (int)w.Number(2),
             "held" => mail.PoolOf(w.MemberAt(2)).Hold is not null == w.Is(3, "yes", "no"),
             "has-write" => Has(mail.PoolOf(w.MemberAt(2)).Disks, w.Seconds(3)),
             "write-exists" => world.Hosts.SelectMany(host => mail.PoolOf(host).Copies).Any(copy => Has(copy, w.Seconds(2))),
@@ -60,5 +65,5 @@ internal static class ReplicationStories
             copy[0]?.Writes.Contains(world.Wall - TimeSpan.FromTicks(world.Time.Now.Ticks) + second) == true;
     }
 
-    private enum Word { Works, Fails, Also, Small, Enable, Disable, Discard }
+    private enum Word { Works, Fails, Also, Small, Filled, Volume, Lose, Enable, Disable, Discard }
 }

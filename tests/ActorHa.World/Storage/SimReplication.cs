@@ -8,10 +8,10 @@ namespace ActorHa.World;
 /// </summary>
 public sealed class SimReplication
 {
-    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Interval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     /// <summary>Proxmox VE's pause after a failed run is longer than the bound of a short schedule.</summary>
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(60);
 
     private readonly WorldModel _world;
     private readonly Dictionary<SimMember, SimPool> _pools;
@@ -148,7 +148,7 @@ public sealed class SimReplication
     {
         Zfs.Files.Write();
         foreach (var job in Jobs) (job.Target, job.Failure) = (job.Target == to ? _home : job.Target, null);
-        foreach (var job in Jobs.Where(job => job.Due > _world.Time.Now + Interval)) job.Due = default;
+        foreach (var job in Jobs.Where(job => job.Due > _world.Time.Now + Zfs.Interval)) job.Due = default;
         (_home, _lock) = (to, null);
     }
 
@@ -182,10 +182,10 @@ public sealed class SimReplication
     {
         var (source, target, snapshot, isByPeople) = (Home, job.Target, SnapshotNow(job), job.ByPeopleFor is not null);
         var sent = Array.ConvertAll(PoolOf(source).Disks, disk => disk?.With(snapshot));
-        (_lock, job.Due) = ((source, source.Machine.Boot), _world.Time.Now + Interval);
+        (_lock, job.Due) = ((source, source.Machine.Boot), _world.Time.Now + Zfs.Interval);
         Send(0);
 
-        void Send(int disk) => source.Hypervisor.Later(Second / 2, () =>
+        void Send(int disk) => source.Hypervisor.Later(PoolOf(target).Disks[disk] is null ? Zfs.WholeVolume : Second / 2, () =>
         {
             // A migration would have waited for the lock.
             job.Failure = Home == source ? WhyNotSent(disk) : job.Failure;
@@ -206,7 +206,7 @@ public sealed class SimReplication
         {
             if (Home == source) _lock = null;
             if (Home == source && job.Failure is null) Complete();
-            else job.Due = _world.Time.Now + PauseAfterFailure;
+            else job.Due = _world.Time.Now + (Zfs.Interval > ShortestPause ? Zfs.Interval : ShortestPause);
             ended?.Invoke();
         }
 
@@ -229,7 +229,9 @@ public sealed class SimReplication
 
     private bool Receive(SimMember target, int disk, SimVolume volume, bool isByPeople)
     {
-        var fits = PoolOf(target).Disks[disk] is not null || Zfs.Free(target) > SimZfs.VolumeSize;
+        var isWhole = PoolOf(target).Disks[disk] is null;
+        if (isWhole) Zfs.SentWhole++;
+        var fits = !isWhole || Zfs.Free(target) > SimZfs.VolumeSize;
         if (fits) Set(target, disk, volume, isByPeople);
         else Audit.Filled(target, isByPeople);
         return fits;
@@ -249,7 +251,7 @@ public sealed class SimReplication
         if (Home.Machine is not { Runs: true, Booted: true }) return;
         if (_names.Any(name => _home.Hypervisor.ProcessOf(name) is { Guest.IsExecuting: true })) Write(_home);
         Audit.Tick();
-        if (!IsLocked && Jobs.Find(job => job.IsEnabled && _world.Time.Now >= job.Due) is { } due) Run(due);
+        if (Jobs.Find(job => job.IsEnabled && _world.Time.Now >= job.Due) is { } due && !Zfs.IsSending(_home)) Run(due);
     }
 
     /// <summary>ReplicationState.pm, <c>purge_old_states</c>.</summary>

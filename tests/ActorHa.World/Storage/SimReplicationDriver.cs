@@ -9,6 +9,7 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
 
     private readonly int _life = host.Life;
     private readonly SimPool _pool = replication.PoolOf(host);
+    private bool _isStopped;
 
     public ReplicationFacts Look() => new()
     {
@@ -16,6 +17,7 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
         Jobs = [.. replication.Jobs.Select(Describe)],
         Snapshot = _pool.Common,
         Kept = [.. _pool.Kept.Keys.Select(name => new KeptCopy(name, new([$"kept-{name}"]), 1))],
+        LacksDisk = _pool.Disks.Contains(null),
         LacksRoom = replication.Zfs.LacksRoom(host, _pool),
     };
 
@@ -24,8 +26,12 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
         if (step.Action == ReplicationAction.TakeOver) TakeOver(step, answer);
         else if (step.Action == ReplicationAction.Migrate) Migrate(step, answer);
         else if (step.Action == ReplicationAction.Send) Send(step, answer);
+        else if (step.Action == ReplicationAction.Keep) Keep(step, answer);
         else answer(new(Change(step)));
     });
+
+    /// <summary>Ends the copying of disks.</summary>
+    public void Stop() => _isStopped = true;
 
     private ReplicationJob Describe(SimJob job) => new(job.Id, job.Target.Name, job.IsEnabled)
     {
@@ -108,21 +114,72 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
         string? WhyNotStopped() => replication.Home == host && host.Hypervisor.ProcessOf(replication.Vm) is null ? null : "it is in use";
     }
 
+    private void Keep(ReplicationStep step, Action<ReplicationAnswer> answer)
+    {
+        var copy = step.Copy!;
+        var common = step.Aside?.Snapshot ?? "";
+        var inPlace = Array.ConvertAll(_pool.Disks, disk => disk?.Find(common) is null ? null : disk);
+        if (replication.Home == host) answer(new("its configuration is here"));
+        else if (host.Hypervisor.ProcessOf(replication.Vm) is not null) answer(new("it has a process here"));
+        else if (_pool.Kept.ContainsKey(copy)) answer(ReplicationAnswer.Done);
+        else if (step.Aside is not { Need: not CopyNeed.None } terms) End(ReplicationAnswer.Done, isCopied: false);
+        else if (inPlace.All(disk => disk is null || disk.Writes.SetEquals(disk.Find(terms.Snapshot)!.Writes)))
+            End(ReplicationAnswer.Done with { Copied = CopyOutcome.NothingWritten }, isCopied: false);
+        else CopyAside(terms, inPlace.Count(disk => disk is not null), End);
+
+        void End(ReplicationAnswer result, bool isCopied)
+        {
+            if (_isStopped) result = new("the copying was stopped");
+            if (result.Failure is null) PutAway(copy, inPlace, isCopied);
+            var isGivenUp = result is { Failure: null, Copied: not CopyOutcome.NothingWritten } && !isCopied && step.Aside is not null;
+            if (isGivenUp) replication.Audit.Discarded(copy, inPlace);
+            answer(result);
+        }
+    }
+
+    private void CopyAside(CopyTerms terms, int volumes, Action<ReplicationAnswer, bool> end)
+    {
+        int VolumesOf(string copy) => _pool.Kept.GetValueOrDefault(copy)?.Count(disk => disk is not null) ?? 0;
+        if (terms.GivingWay(older => replication.Zfs.Fits(host, volumes, older.Sum(VolumesOf))) is not { } replaced)
+        {
+            end(terms.WithoutRoom(), false);
+            return;
+        }
+
+        foreach (var older in replaced) Discard(older);
+        Copy(left: replication.Zfs.WholeVolume * volumes);
+
+        void Copy(TimeSpan left)
+        {
+            var fits = replication.Zfs.Fits(host, volumes, destroyed: 0);
+            if (fits && left > TimeSpan.Zero && !_isStopped) Then(Moment, () => Copy(left - Moment));
+            else end((fits ? ReplicationAnswer.Done : terms.WithoutRoom()) with { Replaced = [.. replaced] }, fits);
+        }
+    }
+
+    /// <summary>The disks that do not stay in place are renamed.</summary>
+    private void PutAway(string copy, SimVolume?[] inPlace, bool isCopied)
+    {
+        SimVolume?[] kept = [.. _pool.Disks.Select((disk, i) => isCopied || inPlace[i] is null ? disk : null)];
+        if (kept.Any(disk => disk is not null)) _pool.Kept[copy] = kept;
+        for (var disk = 0; disk < inPlace.Length; disk++)
+            if (inPlace[disk] is null) _pool.Disks[disk] = null;
+        _pool.Hold = null;
+    }
+
+    private void Discard(string name)
+    {
+        if (_pool.Kept.Remove(name, out var copy)) replication.Audit.Discarded(name, copy);
+    }
+
     private string? Change(ReplicationStep step)
     {
         switch (step.Action)
         {
-            case ReplicationAction.Keep when replication.Home == host:
-                return "its configuration is here";
-            case ReplicationAction.Keep when host.Hypervisor.ProcessOf(replication.Vm) is not null:
-                return "it has a process here";
             case ReplicationAction.EnableJobs when replication.Home != host:
                 return "its configuration is not here";
-            case ReplicationAction.Keep:
-                if (_pool.Kept.TryAdd(step.Copy!, [.. _pool.Disks])) Array.Clear(_pool.Disks);
-                break;
             case ReplicationAction.Discard:
-                if (_pool.Kept.Remove(step.Copy!, out var copy)) replication.Audit.Discarded(step.Copy!, copy);
+                Discard(step.Copy!);
                 break;
             default:
                 foreach (var job in replication.Jobs.Where(job => step.Jobs.Contains(job.Id)))

@@ -16,6 +16,15 @@ public sealed class SimZfs(WorldModel world)
     /// <summary>The guests.</summary>
     public List<SimReplication> Guests { get; } = [];
 
+    /// <summary>The jobs' schedule. It is short unless a story is about users' times, because random runs last only minutes.</summary>
+    public TimeSpan Interval { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>How long it takes to send or copy a whole volume. Its differences take half a second.</summary>
+    public TimeSpan WholeVolume { get; set; } = TimeSpan.FromSeconds(0.5);
+
+    /// <summary>How many whole volumes the jobs have sent.</summary>
+    public int SentWhole { get; internal set; }
+
     /// <summary>The hosts' copies of <c>/etc/pve</c>.</summary>
     public SimClusterFiles Files { get; } = new(world);
 
@@ -38,6 +47,19 @@ public sealed class SimZfs(WorldModel world)
         if (!Missing(host).Any()) _sizes[host] = Used(host) + (((2 * Guests.Count) - 1) * VolumeSize);
     }
 
+    /// <summary>Gives each pool the size at which its volumes fill this share of it.</summary>
+    public void Fill(double share)
+    {
+        foreach (var host in world.Hosts) _sizes[host] = (long)(Used(host) / share);
+    }
+
+    /// <summary>Whether a copy of so many volumes would fit, after so many others were destroyed.</summary>
+    internal bool Fits(SimMember host, int volumes, int destroyed) =>
+        ReplicationFacts.HasRoom([volumes * VolumeSize], Free(host) + (destroyed * VolumeSize), SizeOf(host));
+
+    /// <summary>Proxmox VE runs a node's jobs one at a time (pve-manager, API2::Replication, <c>run_jobs</c>).</summary>
+    internal bool IsSending(SimMember host) => Guests.Exists(guest => guest.Home == host && guest.IsLocked);
+
     /// <summary>See <see cref="ReplicationFacts.LacksRoom"/>.</summary>
     internal bool LacksRoom(SimMember host, SimPool own) =>
         own.Kept.Count > 0 && own.Disks.Contains(null) && !ReplicationFacts.HasRoom(Missing(host), Free(host), SizeOf(host));
@@ -51,7 +73,7 @@ public sealed class SimZfs(WorldModel world)
 
     private IEnumerable<long> Missing(SimMember host) =>
         from guest in Guests
-        where guest.PoolOf(host).Kept.Count > 0 || guest.Jobs.Exists(job => job.Target == host)
+        where guest.PoolOf(host).Kept.Count > 0
         from disk in guest.PoolOf(host).Disks
         where disk is null
         select VolumeSize;
@@ -93,6 +115,8 @@ public sealed record SimVolume(ImmutableSortedSet<DateTimeOffset> Writes, Immuta
 
     /// <summary>The snapshots of all its holds. They are sent with the volume, but are held only where they were taken.</summary>
     internal ImmutableHashSet<int> HoldSnapshots { get; init; } = [];
+
+    internal SimSnapshot? Find(string snapshot) => Snapshots.Find(one => one.Snapshot.Name == snapshot);
 
     internal SimVolume With(SimSnapshot snapshot) => this with { Snapshots = Snapshots.Add(snapshot with { Writes = Writes }) };
 

@@ -13,6 +13,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
     private long _voidUpTo;
     private SimProcess? _newest;
     private SimMigrationDriver? _migrations;
+    private SimReplicationDriver? _replication;
 
     public void Take(object message)
     {
@@ -27,6 +28,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
                 case PollVm p: member.PostLater(p.After, this, Poll); break;
                 case MigrateVm m: (_migrations ??= new(world, member, vm, this)).Execute(m.Order); break;
                 case ReplicateVm r: Replicate(r.Order); break;
+                case StopReplicatingVm: _replication!.Stop(); break;
                 case StartVm s: Start(s); break;
                 case StopVm s: Stop(s.Grace); break;
             }
@@ -52,8 +54,11 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
         return new LiveDisks(_newest.Pid, known, now) { Unsettled = _newest.Guest.BlockJob };
     }
 
-    private void Replicate(ReplicationOrder order) => new SimReplicationDriver(SimReplication.Of(world, vm)!, member)
-        .Execute(order.Step, answer => member.Post(this, new VmReplicated(order.Index, answer)));
+    private void Replicate(ReplicationOrder order)
+    {
+        _replication = new SimReplicationDriver(SimReplication.Of(world, vm)!, member);
+        _replication.Execute(order.Step, answer => member.Post(this, new VmReplicated(order.Index, answer)));
+    }
 
     private void LookSoon()
     {

@@ -9,6 +9,9 @@ internal sealed class OrderProgress(Instant started, TimeSpan retry)
     /// <summary>The newest step with the VM's replicated disks that was begun.</summary>
     private long _replicationStep;
 
+    /// <summary>That step copies disks aside, and has not been told to stop.</summary>
+    private bool _isCopying;
+
     /// <summary>The order that follows from the journal now.</summary>
     public VmOrder Current { get; private set; } = VmOrder.Watch(Epoch.None);
 
@@ -71,7 +74,16 @@ internal sealed class OrderProgress(Instant started, TimeSpan retry)
     {
         if (Current.Replication is not { } step || step.Index <= _replicationStep) return;
         _replicationStep = step.Index;
+        _isCopying = step.Step.Aside is not null;
         effects.Add(new ReplicateVm(step));
+    }
+
+    /// <summary>Stops the copying of disks if its order says so, or is gone.</summary>
+    public void StopCopying(List<VmEffect> effects)
+    {
+        if (!_isCopying || !IsReplicating || Current.Replication is { IsToStop: false }) return;
+        _isCopying = false;
+        effects.Add(new StopReplicatingVm());
     }
 
     /// <summary>Keeps the answer; false if it belongs to an earlier step.</summary>

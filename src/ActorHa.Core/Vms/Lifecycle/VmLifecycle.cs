@@ -80,6 +80,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
         if (_orders.IsIdle) ExecuteOrder(now);
         _migration.Work(Order.Migration, now, _effects);
         _orders.BeginReplication(_effects);
+        _orders.StopCopying(_effects);
 
         if (_hasReported || disks is not null) Report(Seen);
         if (NeedsPolling) _scans.SchedulePoll(_effects);

@@ -25,6 +25,7 @@ internal sealed class ProxmoxContext : IDisposable
         Configs = new(Options, Files, Ids);
         Tasks = new(Options.CallTimeout);
         _programs = new(Path.Combine(options.Qemu.RuntimeDirectory, ".proxmox"));
+        ZfsCopyLock = Path.Combine(options.Qemu.RuntimeDirectory, ".proxmox", "zfs-copy.lock");
         Commands = new(Options, kind, _programs);
         Quorum = new(Files, Hosts, device, Self, Options.WriteTimeout, Commands.Pvecm, Log);
         Relocator = new(Files, Quorum, Self, Options.WriteTimeout, Log);
@@ -94,6 +95,9 @@ internal sealed class ProxmoxContext : IDisposable
         var file = Files.Find(id) ?? throw new IOException($"Proxmox has no configuration of VM {id}");
         return Starter.WhyOther(id, file) is { } other ? throw new IOException(other.Why) : new(id, file, Files);
     }
+
+    /// <summary>The file by which VMs and containers take turns at copying their disks aside.</summary>
+    internal string ZfsCopyLock { get; }
 
     /// <summary>See <see cref="RefusedStarts.Lack"/>.</summary>
     internal string? RefusedStartOf(string id) => _refusals.Lack(new(Files.Kind.Driver, id), () => Hardware.StartConditions(id));

@@ -9,12 +9,27 @@ namespace ActorHa.Drivers.Storage.Zfs;
 /// <param name="Snapshots">The names of its snapshots.</param>
 internal sealed record ZfsVolume(string Dataset, long Size, long Used, IReadOnlyList<string> Snapshots)
 {
+    /// <summary>The part of <see cref="Used"/> that is only reserved for later writes.</summary>
+    public long Reserved { get; init; }
+
+    /// <summary>It has a key of its own. A receive cannot replace such a volume.</summary>
+    public bool IsEncryptionRoot { get; init; }
+
+    /// <summary>The bytes that a copy of it takes.</summary>
+    public long Content => Used - Reserved;
+
     public string Name => Dataset.Split('/')[^1];
+
+    public string Parent => Dataset[..Dataset.LastIndexOf('/')];
+
+    public bool IsBelow(string dataset) => Dataset.StartsWith($"{dataset}/", StringComparison.Ordinal);
 }
 
 /// <summary>A pool, or a dataset in one, with its used and free bytes and the volumes directly below it.</summary>
 internal sealed record ZfsPool(string Dataset, long Used, long Available, IReadOnlyList<ZfsVolume> Volumes)
 {
+    public long Size => Used + Available;
+
     /// <summary>The pool whose space a dataset shares with all others in it.</summary>
     public static string RootOf(string dataset) => dataset.Split('/')[0];
 }
@@ -22,6 +37,8 @@ internal sealed record ZfsPool(string Dataset, long Used, long Available, IReadO
 /// <summary>This host's ZFS. All calls block, and throw <see cref="IOException"/> when <c>zfs</c> fails.</summary>
 internal sealed class ZfsPools(StorageSystem system, string program)
 {
+    private const string Columns = "name,volsize,used,available,usedbyrefreservation,encryptionroot";
+
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(30), ChangeTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
 
@@ -30,6 +47,43 @@ internal sealed class ZfsPools(StorageSystem system, string program)
 
     /// <summary>Null if it does not exist, or is not imported. Callers share an answer until <see cref="Forget"/>, 2 s at most.</summary>
     public ZfsPool? Find(string pool) => _lists.Get((pool, Volatile.Read(ref _generation)), () => List(pool));
+
+    /// <summary>The same, but also null if the pool is broken. A suspended one is not asked, because <c>zfs</c> could hang.</summary>
+    public ZfsPool? FindIfWorking(string pool)
+    {
+        if (system.Read($"/proc/spl/kstat/zfs/{ZfsPool.RootOf(pool)}/state") == "SUSPENDED") return null;
+        try
+        {
+            return Find(pool);
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Whether anything was written to a dataset since one of its snapshots. An unclear answer counts as yes.</summary>
+    public bool HasWrites(string dataset, string since) =>
+        system.Ask(ListTimeout, program, "get", "-Hp", "-o", "value", $"written@{since}", dataset).Trim() != "0";
+
+    /// <summary>Takes a snapshot, and copies the dataset with all its snapshots. The copy is not mounted, and reserves no space.</summary>
+    /// <param name="dataset">The dataset.</param>
+    /// <param name="snapshot">The name of the new snapshot.</param>
+    /// <param name="to">The new dataset. After a failure it may have some of the snapshots.</param>
+    /// <param name="watch">Is called every second, and stops the copying by throwing.</param>
+    public void Copy(string dataset, string snapshot, string to, Action watch)
+    {
+        Change("snapshot", $"{dataset}@{snapshot}");
+        try
+        {
+            string[] send = [program, "send", "-R", "-w", $"{dataset}@{snapshot}"];
+            new ProgramPipe(ChangeTimeout).Run(send, [program, "recv", "-u", "-x", "refreservation", to], watch);
+        }
+        finally
+        {
+            Forget();
+        }
+    }
 
     /// <summary>Invalidates the cache, including listings that are still running.</summary>
     public void Forget() => Interlocked.Increment(ref _generation);
@@ -83,16 +137,19 @@ internal sealed class ZfsPools(StorageSystem system, string program)
 
     private ZfsPool? List(string pool)
     {
-        var result = system.Run(
-            ListTimeout, [program, "list", "-Hp", "-t", "filesystem,volume", "-d", "1", "-o", "name,volsize,used,available", pool]);
+        var result = system.Run(ListTimeout, [program, "list", "-Hp", "-t", "filesystem,volume", "-d", "1", "-o", Columns, pool]);
         if (result.ExitCode != 0 && result.Errors.Contains($"'{pool}': dataset does not exist", StringComparison.Ordinal)) return null;
-        var rows = Rows(StorageSystem.Checked(program, result), '\t', 4);
+        var rows = Rows(StorageSystem.Checked(program, result), '\t', 6);
         var own = rows.Find(row => row[0] == pool) ?? throw new IOException($"zfs does not list {pool}");
         // Names alone are listed without reading each snapshot.
         var names = system.Ask(ListTimeout, program, "list", "-H", "-t", "snapshot", "-d", "2", "-o", "name", "-s", "name", pool);
         var snapshots = Rows(names, '@', 2).ToLookup(row => row[0], row => row[1]);
         var volumes = rows.Where(row => row != own)
-            .Select(r => new ZfsVolume(r[0], r[1] == "-" ? 0 : Bytes(r[1]), Bytes(r[2]), [.. snapshots[r[0]]]));
+            .Select(r => new ZfsVolume(r[0], r[1] == "-" ? 0 : Bytes(r[1]), Bytes(r[2]), [.. snapshots[r[0]]])
+            {
+                Reserved = Bytes(r[4]),
+                IsEncryptionRoot = r[5] == r[0],
+            });
         return new(pool, Bytes(own[2]), Bytes(own[3]), [.. volumes]);
     }
 

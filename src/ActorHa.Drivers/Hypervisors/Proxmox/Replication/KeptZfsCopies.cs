@@ -13,7 +13,7 @@ internal sealed record KeptZfsVolume(string Copy, string Original, string Guest,
 /// A VM's outdated volumes under the names <c>actorha-kept-COPY-vm-ID-disk-N</c>. Proxmox lists only volumes whose names begin with
 /// their owner, so no job overwrites or removes these.
 /// </summary>
-internal sealed partial class KeptZfsCopies(ProxmoxClusterFiles files, ZfsPools zfs, MemberName self, Action<string> log)
+internal sealed partial class KeptZfsCopies(ProxmoxClusterFiles files, ZfsPools zfs, ZfsCopier copier, MemberName self, Action<string> log)
 {
     /// <summary>See <see cref="ReplicationFacts.Kept"/>.</summary>
     internal ImmutableArray<KeptCopy> Of(ReplicatedVm vm) =>
@@ -30,33 +30,26 @@ internal sealed partial class KeptZfsCopies(ProxmoxClusterFiles files, ZfsPools 
         where name.Success
         select new KeptZfsVolume(name.Groups[1].Value, $"{pool.Dataset}/{name.Groups[2].Value}", name.Groups[3].Value, volume);
 
-    /// <summary>See <see cref="ReplicationAction.Keep"/>.</summary>
-    internal void Keep(ReplicatedVm vm, string? copy)
+    /// <summary>See <see cref="ReplicationAction.Keep"/>. No disk changes before the copies are complete or given up.</summary>
+    internal ReplicationAnswer Keep(ReplicatedVm vm, ReplicationStep step, CancellationToken cancel)
     {
-        Check(vm, copy);
+        var copy = Check(vm, step.Copy);
         if (vm.File.Node == self) throw new IOException($"Proxmox has VM {vm.Id} on {self}, so its disks here are the current ones");
         if (vm.File.IsMigrating) throw new IOException($"Proxmox is migrating VM {vm.Id}, and may need its disks here");
-        foreach (var pool in Pools(vm))
-        {
-            foreach (var volume in pool.Volumes.Where(v => ProxmoxVolume.BelongsTo(vm.Id, v.Name)))
-            {
-                // The cloud-init volume has no writes of the guest, and Proxmox migrates no VM to a node that still has it.
-                if (volume.Name == $"vm-{vm.Id}-cloudinit")
-                {
-                    zfs.Destroy(volume.Dataset);
-                    continue;
-                }
 
-                var kept = $"{pool.Dataset}/actorha-kept-{copy}-{volume.Name}";
-                // The step is being repeated, and this is a new replica already.
-                if (pool.Volumes.Any(other => other.Dataset == kept)) continue;
-                zfs.Rename(volume.Dataset, kept);
-                log($"{volume.Dataset} may have writes that were never replicated: it is kept as {kept}");
-            }
-        }
+        var answer = step.Aside is { Need: not CopyNeed.None } terms ? CopyAside(vm, copy, terms, cancel) : ReplicationAnswer.Done;
+        if (answer.Failure is not null) return answer;
+        cancel.ThrowIfCancellationRequested();
 
-        foreach (var kept in Volumes(vm).Where(kept => kept.Copy == copy)) zfs.DropReservation(kept.Volume.Dataset);
+        foreach (var volume in Unkept(vm, copy).FindAll(volume => !KeepsItsName(vm, volume, step.Aside))) PutAway(vm, volume, copy);
+        var kept = Volumes(vm).Where(kept => kept.Copy == copy).ToList();
+        foreach (var one in kept) zfs.DropReservation(one.Volume.Dataset);
+        return kept.Count > 0 && answer.Copied == CopyOutcome.NothingWritten ? ReplicationAnswer.Done : answer;
     }
+
+    /// <summary>See <see cref="ReplicationFacts.LacksRoomForCopy"/>.</summary>
+    internal bool LacksRoomForCopy(ReplicatedVm vm) =>
+        vm.File.Node == self && !copier.Fits([.. vm.Disks.Select(disk => disk.In(zfs)).OfType<ZfsVolume>()], destroyed: []);
 
     /// <summary>See <see cref="ReplicationAction.Discard"/>.</summary>
     internal void Discard(ReplicatedVm vm, string? copy)
@@ -69,17 +62,72 @@ internal sealed partial class KeptZfsCopies(ProxmoxClusterFiles files, ZfsPools 
         }
     }
 
-    private void Check(ReplicatedVm vm, string? copy)
+    private ReplicationAnswer CopyAside(ReplicatedVm vm, string copy, CopyTerms terms, CancellationToken cancel)
     {
-        if (!CopyName().IsMatch(copy ?? "")) throw new IOException($"'{copy}' is not the name of a kept copy");
+        using var turn = copier.AwaitTurn(cancel);
+        zfs.Forget();
+        copier.RemoveUnfinished(Pools(vm));
+        var volumes = Unkept(vm, copy).FindAll(volume => KeepsItsName(vm, volume, terms));
+        var kept = Volumes(vm).ToLookup(kept => kept.Copy, kept => kept.Volume);
+        if (!kept.Contains(copy) && !volumes.Exists(volume => zfs.HasWrites(volume.Dataset, terms.Snapshot)))
+            return ReplicationAnswer.Done with { Copied = CopyOutcome.NothingWritten };
+
+        if (terms.GivingWay(names => copier.Fits(volumes, [.. names.SelectMany(name => kept[name])])) is not { } replaced)
+            return terms.WithoutRoom();
+
+        foreach (var name in replaced) Discard(vm, name);
+        var isCopied = copier.TryCopy(volumes, copy, volume => KeptAs(volume, copy), cancel);
+        return (isCopied ? ReplicationAnswer.Done : terms.WithoutRoom()) with { Replaced = [.. replaced] };
+    }
+
+    /// <summary>
+    /// Whether the job can send differences to a volume. It stops for good at one without a common snapshot, and destroys one that the
+    /// guest no longer has.
+    /// </summary>
+    private static bool KeepsItsName(ReplicatedVm vm, ZfsVolume volume, CopyTerms? terms) =>
+        terms is not null
+        && vm.Disks.Exists(disk => disk.Dataset == volume.Dataset)
+        && volume.Snapshots.Contains(terms.Snapshot)
+        && !volume.IsEncryptionRoot;
+
+    /// <summary>The guest's volumes that this copy lacks. A step that is repeated has kept some already.</summary>
+    private List<ZfsVolume> Unkept(ReplicatedVm vm, string copy)
+    {
+        var all = Pools(vm).SelectMany(pool => pool.Volumes).ToList();
+        var datasets = all.Select(volume => volume.Dataset).ToHashSet();
+        return all.FindAll(volume => ProxmoxVolume.BelongsTo(vm.Id, volume.Name) && !datasets.Contains(KeptAs(volume, copy)));
+    }
+
+    private void PutAway(ReplicatedVm vm, ZfsVolume volume, string copy)
+    {
+        // The cloud-init volume has no writes of the guest, and Proxmox migrates no VM to a node that still has it.
+        if (volume.Name == $"vm-{vm.Id}-cloudinit")
+        {
+            zfs.Destroy(volume.Dataset);
+            return;
+        }
+
+        zfs.Rename(volume.Dataset, KeptAs(volume, copy));
+        log($"{volume.Dataset} may have writes that were never replicated: it is kept as {KeptAs(volume, copy)}");
+    }
+
+    private static string KeptAs(ZfsVolume volume, string copy) => $"{volume.Parent}/actorha-kept-{copy}-{volume.Name}";
+
+    private string Check(ReplicatedVm vm, string? copy)
+    {
+        if (copy is null || !CopyName().IsMatch(copy)) throw new IOException($"'{copy}' is not the name of a kept copy");
         // Just after a boot, a pool that shows no volumes may still have them.
         if (vm.Disks.Find(disk => zfs.Find(disk.Pool) is null) is { } hidden)
             throw new IOException($"the ZFS pool {hidden.Pool} is not imported on {self}");
+        return copy;
     }
 
-    /// <summary>All pools of this node, because the VM's disks may have changed their storage since.</summary>
-    private List<ZfsPool> Pools(ReplicatedVm vm) =>
-        [.. files.ZfsPoolsOf(self).Union(vm.Disks.Select(disk => disk.Pool)).Select(zfs.Find).OfType<ZfsPool>()];
+    /// <summary>The VM's pools, and this node's others that work, because its disks may have changed their storage since.</summary>
+    private List<ZfsPool> Pools(ReplicatedVm vm)
+    {
+        var own = vm.Disks.Select(disk => disk.Pool).Distinct().ToList();
+        return [.. own.Select(zfs.Find).Concat(files.ZfsPoolsOf(self).Except(own).Select(zfs.FindIfWorking)).OfType<ZfsPool>()];
+    }
 
     private IEnumerable<KeptZfsVolume> Volumes(ReplicatedVm vm) => AllVolumes(vm).Where(kept => kept.Guest == vm.Id);
 

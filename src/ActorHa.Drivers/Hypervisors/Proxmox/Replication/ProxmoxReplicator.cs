@@ -16,6 +16,7 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
     private readonly ReplicationPreconditions _checks;
     private readonly ReplicaTakeover _takeover;
     private readonly ZfsPools _zfs;
+    private readonly ZfsCopier _copier;
     private readonly KeptZfsCopies _kept;
     private readonly ZfsHolds _holds;
     private readonly ReplicaSpaceCheck _poolSpace;
@@ -28,7 +29,8 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
         _pve = pve;
         _migrations = migrations;
         _zfs = new(new StorageSystem(), pve.Options.Zfs);
-        _kept = new(pve.Files, _zfs, pve.Self, pve.Log);
+        _copier = new(_zfs, pve.ZfsCopyLock, pve.Log);
+        _kept = new(pve.Files, _zfs, _copier, pve.Self, pve.Log);
         _holds = new(pve.Files, _zfs, pve.Self, pve.Log);
         _poolSpace = new(pve.Options.Directory, _zfs, _kept, pve.Self);
         _waits = new(pve.Options);
@@ -78,7 +80,9 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
     public Task EndHoldsAsync(Func<string, bool> isNeeded, CancellationToken cancel) => OnThreadAsync(() =>
     {
         // A host without Proxmox has no holds.
-        if (Directory.Exists(_pve.Options.Directory)) _holds.EndUnless(isNeeded);
+        if (!Directory.Exists(_pve.Options.Directory)) return;
+        _holds.EndUnless(isNeeded);
+        _copier.RemoveLeftovers(_pve.Files.ZfsPoolsOf(_pve.Self).Select(_zfs.FindIfWorking).OfType<ZfsPool>());
     }, cancel);
 
     private static async Task OnThreadAsync(Action work, CancellationToken cancel)
@@ -110,7 +114,9 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
             Immovable = vm.Immovable,
             Jobs = _pve.Jobs.Of(vm),
             Snapshot = vm.CommonSnapshot(_zfs),
+            LacksDisk = vm.Disks.Exists(disk => _zfs.Find(disk.Pool) is not null && disk.In(_zfs) is null),
             Kept = _kept.Of(vm),
+            LacksRoomForCopy = _kept.LacksRoomForCopy(vm),
             LacksRoom = _poolSpace.IsLacking(vm),
             // The configuration may have moved while zfs was running.
             Home = isCurrent && _pve.Files.Find(id)?.Node == vm.File.Node ? vm.File.Node : null,
@@ -136,9 +142,7 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
             case ReplicationAction.Send when step.Peer is { } target:
                 return Send(vm, target);
             case ReplicationAction.Keep:
-                _checks.MustBeStopped(id);
-                _kept.Keep(vm, step.Copy);
-                return ReplicationAnswer.Done;
+                return Keep(vm, step, cancel);
             case ReplicationAction.Discard:
                 _kept.Discard(vm, step.Copy);
                 return ReplicationAnswer.Done;
@@ -148,6 +152,23 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
                 return new(vm.WhyNotOn(_pve.Self) ?? _pve.Jobs.Enable(vm, jobs));
             default:
                 return new($"the step {step.Action} is incomplete or unknown");
+        }
+    }
+
+    /// <summary>See <see cref="ReplicationAction.Keep"/>.</summary>
+    private ReplicationAnswer Keep(ReplicatedVm vm, ReplicationStep step, CancellationToken cancel)
+    {
+        _checks.MustBeStopped(vm.Id);
+        try
+        {
+            var answer = _kept.Keep(vm, step, cancel);
+            // A disk that has kept its name may have a hold from its time as the current one, which would make the job fail.
+            if (answer.Failure is null) _holds.End(vm);
+            return answer;
+        }
+        catch (OperationCanceledException)
+        {
+            return new("the copying was stopped, because these disks may be needed");
         }
     }
 

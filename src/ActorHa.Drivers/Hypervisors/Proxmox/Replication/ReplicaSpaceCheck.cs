@@ -4,7 +4,7 @@ using ActorHa.Drivers.Storage.Zfs;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
-/// <summary>Whether new replicas fit beside the kept copies. All guests of a host fail over together, so all are counted.</summary>
+/// <summary>Whether whole replicas fit beside the renamed volumes. All guests of a host fail over together, so all are counted.</summary>
 /// <param name="root">Where the cluster's files are.</param>
 /// <param name="zfs">This host's ZFS.</param>
 /// <param name="copies">This host's kept copies.</param>
@@ -17,10 +17,13 @@ internal sealed class ReplicaSpaceCheck(string root, ZfsPools zfs, KeptZfsCopies
     internal bool IsLacking(ReplicatedVm vm)
     {
         var kept = copies.AllVolumes(vm).ToList();
-        var pools = vm.Disks.Where(disk => IsMissing(disk) && kept.Exists(volume => volume.Guest == vm.Id)).Select(d => d.Pool).ToHashSet();
+        var pools = vm.Disks.Where(IsToReplace).Select(disk => disk.Pool).ToHashSet();
         if (pools.Count == 0) return false;
-        var missing = Guests(kept).SelectMany(guest => guest.Disks).Where(IsMissing).ToList();
+        var missing = Guests(kept).SelectMany(guest => guest.Disks).Where(IsToReplace).ToList();
         return pools.Any(pool => !HasRoom(pool, missing, kept));
+
+        // The size of a new thin disk says nothing about the room that it needs.
+        bool IsToReplace(ReplicatedDisk disk) => kept.Exists(volume => volume.Original == disk.Dataset) && IsMissing(disk);
     }
 
     private bool HasRoom(string dataset, List<ReplicatedDisk> missing, List<KeptZfsVolume> kept)
@@ -30,33 +33,25 @@ internal sealed class ReplicaSpaceCheck(string root, ZfsPools zfs, KeptZfsCopies
         // The storage's dataset may have a quota.
         if (missing.Where(disk => disk.Pool == dataset).Sum(disk => Need(disk, kept)) > own.Available) return false;
         var needs = missing.Where(disk => ZfsPool.RootOf(disk.Pool) == name).Select(disk => Need(disk, kept));
-        return ReplicationFacts.HasRoom(needs, whole.Available, whole.Used + whole.Available);
+        return ReplicationFacts.HasRoom(needs, whole.Available, whole.Size);
     }
 
     /// <summary>A volume gets its first snapshot at the end of its receive.</summary>
     private bool IsMissing(ReplicatedDisk disk) => disk.In(zfs) is not { Snapshots.Count: > 0 };
 
-    /// <summary>The bytes that a replica has yet to take: as many as its kept volume, or else its configured size.</summary>
+    /// <summary>The bytes that a replica has yet to take: as many as its kept volume.</summary>
     private long Need(ReplicatedDisk disk, List<KeptZfsVolume> kept)
     {
         // A volume that is not sparse reserves its whole size beside what its snapshot holds.
-        var estimate = kept.Where(one => one.Original == disk.Dataset)
-            .Max(one => (long?)one.Volume.Used + (disk.IsSparse ? 0 : one.Volume.Size));
-        return Math.Max(0, (estimate ?? disk.Size) - (disk.In(zfs)?.Used ?? 0));
+        var estimate = kept.Where(one => one.Original == disk.Dataset).Max(one => one.Volume.Used + (disk.IsSparse ? 0 : one.Volume.Size));
+        return Math.Max(0, estimate - (disk.In(zfs)?.Used ?? 0));
     }
 
-    /// <summary>The VMs and containers that are to have a replica here.</summary>
-    private IEnumerable<ReplicatedVm> Guests(List<KeptZfsVolume> kept)
-    {
-        var keeping = kept.Select(volume => volume.Guest).ToHashSet();
-        var replicated = ProxmoxReplicationJob.Read(_kinds[0].Text("replication.cfg")).Select(job => job.Guest);
-        return
-            from id in keeping.Union(replicated)
-            from files in _kinds
-            let file = files.Find(id)
-            where file is not null && file.Node != self
-            let guest = new ReplicatedVm(id, file, files)
-            where keeping.Contains(id) || guest.Jobs.Exists(job => guest.TargetOf(job) == self)
-            select guest;
-    }
+    /// <summary>The VMs and containers of other hosts that have a kept copy here.</summary>
+    private IEnumerable<ReplicatedVm> Guests(List<KeptZfsVolume> kept) =>
+        from id in kept.Select(volume => volume.Guest).Distinct()
+        from files in _kinds
+        let file = files.Find(id)
+        where file is not null && file.Node != self
+        select new ReplicatedVm(id, file, files);
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Drivers.Storage.Zfs;
@@ -12,9 +11,6 @@ internal sealed record ReplicatedDisk(string Pool, string Name)
 {
     /// <summary>Whether its storage reserves no space for it.</summary>
     internal bool IsSparse { get; init; }
-
-    /// <summary>The volume's size in the guest's configuration, in bytes; 0 = that does not say.</summary>
-    internal long Size { get; init; }
 
     /// <summary>Whether it is a container's file system.</summary>
     internal bool IsFileSystem => Name.StartsWith("subvol-", StringComparison.Ordinal);
@@ -98,19 +94,8 @@ internal sealed class ReplicatedVm
 
     private void Add(ProxmoxDrive drive, ProxmoxStorage storage)
     {
-        Disks.Add(new(storage.ZfsPool!, ProxmoxVolume.NameOf(drive.Volume)) { IsSparse = storage.IsSparse, Size = SizeOf(drive) });
+        Disks.Add(new(storage.ZfsPool!, ProxmoxVolume.NameOf(drive.Volume)) { IsSparse = storage.IsSparse });
         if (ProxmoxVolume.WhyNotMigrated(drive.Volume) is { } why) Immovable ??= $"{drive.Label} {why}";
-    }
-
-    /// <summary>Proxmox writes <c>size=32G</c>, or a number of bytes.</summary>
-    private static long SizeOf(ProxmoxDrive drive)
-    {
-        const string Units = "KMGT";
-        if (drive.Value["size"] is not [.., var unit] size) return 0;
-        var digits = size.TrimEnd([.. Units]);
-        var isNumber = double.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number);
-        // The limit keeps a sum of damaged sizes from overflowing.
-        return isNumber ? (long)Math.Min(number * Math.Pow(1024, Units.IndexOf(unit) + 1), 1L << 50) : 0;
     }
 
     private ReplicaSnapshot? SnapshotOf(string name) => ProxmoxReplicationJob.SnapshotOf(Id, name);

@@ -30,7 +30,7 @@ internal sealed partial class ZfsHolds(ProxmoxClusterFiles files, ZfsPools zfs, 
     /// <summary>See <see cref="Ports.IHoldsDisks.EndHoldsAsync"/>. No job touches a kept copy, so that needs no hold.</summary>
     internal void EndUnless(Func<string, bool> isNeeded)
     {
-        var volumes = files.ZfsPoolsOf(self).Select(zfs.Find).OfType<ZfsPool>().SelectMany(pool => pool.Volumes).ToList();
+        var volumes = files.ZfsPoolsOf(self).Select(zfs.FindIfWorking).OfType<ZfsPool>().SelectMany(pool => pool.Volumes).ToList();
         foreach (var volume in volumes.Where(volume => HoldsOf(volume).Any()))
         {
             if (GuestVolume().Match(volume.Name) is { Success: true } guest && isNeeded(guest.Groups[1].Value)) continue;
