@@ -285,6 +285,29 @@ public sealed class GuestCommandTests : IAsyncLifetime
         Assert.Equal(isSet, AppliedConfig.Policies.ClearMmp);
     }
 
+    [Theory]
+    [InlineData(true, "--all", "y\n", true)]
+    [InlineData(true, "--all", "n\n", false)]
+    [InlineData(true, "--all --yes", "y\n", false)]
+    [InlineData(false, "--all --yes", "y\n", false)]
+    public async Task Only_a_persons_answer_accepts_a_loss_of_writes(bool isPerson, string options, string answer, bool isSet)
+    {
+        agent.Answers["GET /status"] = Samples.Well with { Vms = [Samples.Well.Vms[2] with { Name = "wiki" }] };
+        Add("proxmox", "110", "wiki", false, new()
+        {
+            ["nodes/rainbowdash/qemu-server/110.conf"] = "name: wiki\nscsi0: tank:vm-110-disk-0\n",
+            ["storage.cfg"] = "zfspool: tank\n\tpool tank\n",
+            ["replication.cfg"] = "local: 110-0\n\ttarget applejack\n\tschedule */5\n",
+        });
+        var run = new Run { Person = isPerson, Typed = $"{answer}y\n" };
+
+        var (_, text, _) = await run.Of(["--socket", agent.Socket, "vm", "add", .. options.Split(' ')]);
+
+        var wiki = AppliedConfig.Vms[new("wiki")];
+        Assert.Equal(isSet ? (10, 3) : (0, 0), (wiki.MaxDataLoss?.Minutes ?? 0, wiki.WaitForHost.Minutes));
+        Assert.Equal(!isSet, text.Contains("max-data-loss=10m", StringComparison.Ordinal));
+    }
+
     private void Vm(string id, string name, string setting = "", bool running = true, string ha = "") =>
         Add("proxmox", id, name, running, new()
         {

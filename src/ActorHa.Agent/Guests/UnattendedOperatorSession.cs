@@ -49,6 +49,8 @@ internal sealed class UnattendedOperatorSession(GuestAddApi api, string operator
 
     public bool Confirm(string question) => true;
 
+    public bool AcceptsLoss(string question) => false;
+
     public string OfferClearMmp(string text, ClusterConfig config) => text;
 
     private async Task<T> CallAsync<T>(Func<Task<T>> call, string timeoutHint = "")

@@ -31,6 +31,8 @@ internal static class ReplicaCommands
         return new Command("replica", "Show ZFS replicas, and discard kept copies") { list, discard };
     }
 
+    public static string SizeOf(KeptCopyDto copy) => $"{Math.Ceiling(copy.Bytes / 1048576.0)} MiB";
+
     private static async Task<int> ListAsync(CommandContext call, bool json)
     {
         var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
@@ -54,8 +56,7 @@ internal static class ReplicaCommands
         var kept = (
             from vm in vms
             from copy in vm.Value.Kept
-            let size = $"{Math.Ceiling(copy.Bytes / 1048576.0)} MiB"
-            select new[] { vm.Key, copy.Name, copy.Host, size, string.Join(' ', copy.Volumes) }).ToList();
+            select new[] { vm.Key, copy.Name, copy.Host, SizeOf(copy), string.Join(' ', copy.Volumes) }).ToList();
         if (kept.Count == 0) return replicas;
         return [.. replicas, "", .. TextTable.Lines([["VM", "KEPT COPY", "HOST", "SIZE", "VOLUMES"], .. kept])];
 

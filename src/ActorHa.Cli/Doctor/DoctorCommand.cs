@@ -113,6 +113,7 @@ internal static class DoctorCommand
         if (findings.Count == 0) output.WriteLine($"No findings on {cluster?.Reports.Count()} members.");
         if (cluster is null) return;
         PrintAccepted(output, findings, cluster.Config);
+        foreach (var line in KeptCopyNotes.Of(cluster.Status, cluster.Now)) output.WriteLine(Terminal.Plain(line));
         foreach (var line in SettingsNotes.Of(cluster.Status, cluster.Config)) output.WriteLine(Terminal.Plain(line));
         if (cluster.Status.Observing) output.WriteLine("The cluster is in observe mode until you run actorha protect.");
     }

@@ -32,7 +32,8 @@ internal static class SettingsNotes
     private static IEnumerable<string> ShorterTimer(StatusDto status, ClusterConfig config)
     {
         if (status is not { ProposedSuspectAfterMs: { } ms, SilenceWarning: null }) yield break;
-        if (ms < NewSiteSettings.SuspectAfter.TotalMilliseconds && !config.AcceptedRisks.Contains(NewSiteKeys.ShortTimers)) yield break;
+        var isLessThanUsual = ms < NewSiteSettings.SuspectAfterOf(config).TotalMilliseconds;
+        if (isLessThanUsual && !config.AcceptedRisks.Contains(NewSiteKeys.ShortTimers)) yield break;
         var loopTimeout = config.Timers.MindTimeout.TotalMilliseconds > ms ? $" timers.mind-timeout={ms}ms" : "";
         yield return $"Note: for a week no host has been silent for half of {ms} ms. To notice a hung one after that time:";
         yield return $"  actorha config set timers.suspect-after={ms}ms{loopTimeout}";

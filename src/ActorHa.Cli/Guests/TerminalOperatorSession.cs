@@ -11,6 +11,8 @@ namespace ActorHa.Cli.Guests;
 /// <param name="yes">Whether <c>--yes</c> was given, so that no question is asked.</param>
 internal sealed class TerminalOperatorSession(CommandContext call, bool yes = false) : IOperatorSession
 {
+    private InitAnswers Answers => new(call.Terminal, asks: call.Terminal.InputIsTerminal && !yes);
+
     public string Operator => call.Terminal.Operator;
 
     public Task<ConfigDto> GetConfigAsync() => call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel);
@@ -33,6 +35,7 @@ internal sealed class TerminalOperatorSession(CommandContext call, bool yes = fa
 
     public bool Confirm(string question) => yes || call.Terminal.Confirm(question);
 
-    public string OfferClearMmp(string text, ClusterConfig config) =>
-        ClearMmpPrompt.Offer(text, config, new InitAnswers(call.Terminal, asks: call.Terminal.InputIsTerminal && !yes), Print);
+    public bool AcceptsLoss(string question) => Answers.Asks && call.Terminal.Confirm(question);
+
+    public string OfferClearMmp(string text, ClusterConfig config) => ClearMmpPrompt.Offer(text, config, Answers, Print);
 }

@@ -81,6 +81,8 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
         var lostWitnesses = config.Witnesses.Where(witness => !isWitness && members.All(voter => voter.Name != witness.Value));
         foreach (var witness in lostWitnesses)
             machine.Print($"Keep the old machine of {name} off until that of {witness} has joined again, or is wiped.");
+        var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
+        foreach (var line in ProxmoxReplacement.OnlyCopies(status, name)) machine.Print(line);
         if (!yes && !call.Terminal.Confirm($"Take the vote of {name} away, so that a new machine can join in its place?"))
             return ExitCodes.Bad;
         await RemoveVoteAsync(etcd, name);

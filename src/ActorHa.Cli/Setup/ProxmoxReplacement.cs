@@ -1,5 +1,6 @@
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Hooks;
+using ActorHa.Ports.Api;
 using ActorHa.Setup;
 
 namespace ActorHa.Cli.Setup;
@@ -22,5 +23,17 @@ internal static class ProxmoxReplacement
         if (device is not null) yield return $"  on {self.Name}: pvecm qdevice remove";
         if (!isWitness) yield return $"  on {member.Name}: pvecm add {self.Address}";
         if (device is not null) yield return $"  on {self.Name}: pvecm qdevice setup {(isWitness ? member.Address : device)}";
+    }
+
+    /// <summary>Names the replicated guests whose current disks go with the machine that is replaced.</summary>
+    public static IEnumerable<string> OnlyCopies(StatusDto status, string replaced)
+    {
+        var others = status.Members.Where(member => member.Role == "host" && member.Name != replaced).ToList();
+        var host = others is [var only] ? only.Name : "HOST";
+        return
+            from vm in status.Vms
+            where vm.Replication?.Source == replaced
+            select $"{vm.Name} has its disks on {replaced}, so its replica is now its only copy. Do not delete its job. "
+                + $"Before the new machine joins, run: actorha vm start {vm.Name} --use-copy-on {host}";
     }
 }

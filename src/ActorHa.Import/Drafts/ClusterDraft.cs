@@ -23,6 +23,9 @@ internal sealed class ClusterDraft
     /// <summary>What a host's shutdown does with its VMs; null for the default.</summary>
     public Core.ShutdownPolicy? Shutdown { get; set; }
 
+    /// <summary>Proxmox VE has ZFS and no shared storage, so every failover uses a replica.</summary>
+    public bool HasOnlyReplicas { get; set; }
+
     public List<DeviceDraft> Devices { get; } = [];
 
     /// <summary>Hosts in the order in which they were met.</summary>
@@ -118,6 +121,9 @@ internal sealed record VmDraft(string Name, string Driver)
 
     /// <summary>Keys that only the operator may set. They are written as comments.</summary>
     public List<(string Key, string Value)> Proposals { get; } = [];
+
+    /// <summary>The warning that asks for these keys, if a plain yes is enough to set them; otherwise null.</summary>
+    public string? Proposal { get; set; }
 
     /// <summary>The definition that the driver starts; null if it must come from another source file.</summary>
     public string? Definition { get; set; }

@@ -97,7 +97,7 @@ internal sealed class ClusterDraftPrinter(string source)
 
     private void PrintSettings(ClusterDraft draft)
     {
-        foreach (var key in NewSiteKeys.All)
+        foreach (var key in draft.HasOnlyReplicas ? NewSiteKeys.WithReplicas : NewSiteKeys.All)
         {
             Note(key.Effect);
             Set(key.Key, key.Value);

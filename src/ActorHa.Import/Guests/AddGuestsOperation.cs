@@ -109,6 +109,7 @@ internal sealed class AddGuestsOperation(IOperatorSession session)
     private async Task<ConfigChangeOutcome> ApplyAsync(
         CurrentConfig current, GuestImport import, string text, Dictionary<ListedGuestDto, string> names)
     {
+        foreach (var (guest, name) in names) text = OfferReplica(text, guest, name, import.DraftOf(guest));
         var all = _warnings.Values.SelectMany(each => each).ToList();
         foreach (var warning in all) session.Print($"warning: {PlainText.Of(warning)}");
         var question = $"Add {UnprotectedGuests.List([.. names.Values])} to the cluster?";
@@ -119,6 +120,18 @@ internal sealed class AddGuestsOperation(IOperatorSession session)
         var outcome = await current.ReplaceAsync(text, command => command with { KeepStopped = stopped });
         if (outcome == ConfigChangeOutcome.Done) await ReportAsync(names.ToDictionary(each => each.Value, each => each.Key));
         return outcome;
+    }
+
+    /// <summary>The text with the keys by which a replicated guest fails over, if a person accepts that loss.</summary>
+    private string OfferReplica(string text, ListedGuestDto guest, string name, VmDraft draft)
+    {
+        if (draft.Proposal is not { } warning) return text;
+        var keys = draft.Proposals.ToDictionary();
+        var question = $"Let {name} lose up to {keys["max-data-loss"]} of writes if its host is not back within {keys["wait-for-host"]}?";
+        if (!session.AcceptsLoss(question)) return text;
+
+        _warnings[guest].Remove(warning);
+        return keys.Aggregate(text, (edited, key) => ConfigEdits.SetVmKey(edited, name, key.Key, key.Value));
     }
 
     /// <summary>Prints the outcome for each added guest, once the hosts have looked for it and its memory is known.</summary>

@@ -12,6 +12,7 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
     /// <summary>Only its owner can read this folder, because a domain's definition may hold passwords.</summary>
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorha-");
     private readonly Dictionary<ListedGuestDto, List<string>> _files = [];
+    private readonly Dictionary<ListedGuestDto, VmDraft> _drafts = [];
 
     /// <summary>Takes a guest's files, and returns what a person should know before it is added.</summary>
     /// <exception cref="HoconException">The guest cannot be added.</exception>
@@ -34,6 +35,7 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
         if (Read([guest], report, secrets).Vms is not [var vm, ..])
             throw ImportError.Of(guest.Id, report.Findings[^1].Text, "a QEMU guest");
         if (kind == ProxmoxGuestKind.Vm) CheckSize(guest, vm);
+        _drafts[guest] = vm;
         var warnings = report.Findings.Where(finding => finding.Fate == ImportFindingKind.Unsafe).Select(finding => finding.Text);
         return [.. warnings, .. secrets.Count > 0 ? [$"{guest.Name}: passwords in its definition are left out"] : Array.Empty<string>()];
     }
@@ -48,6 +50,9 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
         return (new ClusterDraftPrinter("")
             .PrintVmKeys(draft), guests.ToDictionary(guest => guest, guest => vms[(guest.Driver, guest.Id)].Name));
     }
+
+    /// <summary>What the check of a guest has made of it.</summary>
+    public VmDraft DraftOf(ListedGuestDto guest) => _drafts[guest];
 
     /// <summary>See <see cref="ClusterDraft.HasClearableMmp"/>.</summary>
     public bool HasClearableMmp(IReadOnlyList<ListedGuestDto> guests) =>

@@ -31,6 +31,9 @@ internal interface IOperatorSession
 
     bool Confirm(string question);
 
+    /// <summary>Whether a person accepts a loss of writes. It is false wherever nobody is asked, also with <c>--yes</c>.</summary>
+    bool AcceptsLoss(string question);
+
     /// <summary>Returns the configuration's text, with <c>policies.clear-mmp</c> set if the operator wants that.</summary>
     string OfferClearMmp(string text, ClusterConfig config);
 }

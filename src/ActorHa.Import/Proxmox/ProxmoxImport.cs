@@ -26,6 +26,7 @@ internal sealed class ProxmoxImport(ImportFileReader reader, ImportReport report
     public void Read(ProxmoxFiles files)
     {
         foreach (var path in files.Storages) _storages.Read(reader.Read(path));
+        draft.HasOnlyReplicas = _storages.HasOnlyReplicas;
         foreach (var path in files.Replications) _storages.ReadReplications(reader.Read(path));
         foreach (var path in files.Ha) _ha.Read(reader.Read(path));
         if (files.Datacenter is { } datacenter && !IsForExistingCluster)

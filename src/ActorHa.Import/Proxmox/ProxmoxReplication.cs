@@ -28,17 +28,21 @@ internal sealed class ProxmoxReplication(ProxmoxStorages storages, ProxmoxVmFile
             return;
         }
 
-        vm.Proposals.Add(("max-data-loss", BoundFor(job)));
+        var bound = BoundFor(job);
+        vm.Proposals.Add(("max-data-loss", bound ?? "DURATION"));
+        vm.Proposals.Add(("wait-for-host", Units.Print(Core.NewSiteSettings.WaitForHost)));
         if (ties.HasSharedDisks) vm.Proposals.Add(("mixed-disks", "yes"));
         var when = job.IsEnabled ? $"schedule {job.Schedule}" : "it is disabled";
         var mixed = ties.HasSharedDisks ? ", and its shared disks would be newer than the others" : "";
-        report.Unsafe(at, $"{copies} ({when}). A failover would lose the writes since the last run{mixed}. "
+        var warning = $"{copies} ({when}). A failover would lose the writes since the last run{mixed}. "
             + "The VM is neither moved nor failed over until you accept that: "
-            + $"actorha vm set {vm.Name} {string.Join(' ', vm.Proposals.Select(key => $"{key.Key}={key.Value}"))}");
+            + $"actorha vm set {vm.Name} {string.Join(' ', vm.Proposals.Select(key => $"{key.Key}={key.Value}"))}";
+        report.Unsafe(at, warning);
+        if (bound is not null && job.IsEnabled && !ties.HasSharedDisks) vm.Proposal = warning;
     }
 
-    /// <summary>Twice the longest gap, which leaves time for the run itself.</summary>
-    private static string BoundFor(ProxmoxReplicationJob job) => ProxmoxSchedule.LongestGap(job.Schedule) is { } gap
+    /// <summary>Twice the longest gap, which leaves time for the run itself; null if the schedule is not understood.</summary>
+    private static string? BoundFor(ProxmoxReplicationJob job) => ProxmoxSchedule.LongestGap(job.Schedule) is { } gap
         ? Units.Print(TimeSpan.FromMinutes(Math.Max(MinMinutes, 2 * (long)gap.TotalMinutes)))
-        : "DURATION";
+        : null;
 }

@@ -1,0 +1,64 @@
+using ActorHa.Cli.Doctor;
+using ActorHa.Cli.Setup;
+using ActorHa.Cli.Tests.Import;
+using ActorHa.Configuration;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Cli.Tests.Setup;
+
+/// <summary>What the commands write and say for a site with ZFS replication.</summary>
+public sealed class ReplicaAdviceTests
+{
+    [Theory]
+    [InlineData("", "30s", true)]
+    [InlineData("nfs: nas\n\tpath /mnt/pve/nas\n\tcontent backup,iso\n", "30s", true)]
+    [InlineData("nfs: nas\n\tpath /mnt/pve/nas\n\tcontent images\n", "10s", false)]
+    public async Task A_new_site_without_shared_storage_gets_the_longer_timers(string storage, string timer, bool keepsIfRoom)
+    {
+        using var bench = new ImportBench();
+        bench.File("pve/nodes/ash/qemu-server/101.conf", "name: mail\nscsi0: tank:vm-101-disk-0\n");
+        bench.File("pve/storage.cfg", $"zfspool: tank\n\tpool tank\n\n{storage}");
+        bench.File("pve/corosync.conf", "nodelist {\n node {\n  name: ash\n }\n node {\n  name: birch\n }\n}\n");
+
+        var (_, text, _) = await bench.Import("proxmox", bench.At("pve"));
+
+        Assert.Contains($"timers.suspect-after = {timer}", text, StringComparison.Ordinal);
+        Assert.Equal(keepsIfRoom, text.Contains("policies.unsent-writes = keep-if-room", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void An_older_site_with_only_replicas_is_offered_the_timers_and_the_wait()
+    {
+        var config = ClusterConfigReader.Parse("""
+            cluster {
+              name = office, witnesses = [ witness ], accepted-risks = [ stay-off ]
+              hosts { ash { memory = 2G, fencing = [] }, birch { memory = 2G, fencing = [] } }
+              timers.suspect-after = 10s
+              vms.mail { driver = proxmox, definition = 101, max-data-loss = 10m }
+            }
+            """).Whole();
+
+        var offered = NewSiteKeys.MissingIn(config).Select(key => $"{key.Key}={key.Value}");
+
+        Assert.Equal(["timers.suspect-after=30s", "timers.agent-grace=30s", "vms.mail.wait-for-host=3m"], offered);
+    }
+
+    [Fact]
+    public void A_kept_copy_is_named_with_its_age_and_size()
+    {
+        var status = WithReplicas(new KeptCopyDto("20270114-093012", "rainbowdash", [], 3 << 20));
+        var note = Assert.Single(KeptCopyNotes.Of(status, new DateTimeOffset(2027, 1, 17, 9, 30, 12, TimeSpan.Zero)));
+        Assert.Matches("rainbowdash keeps 3 MiB .* mail .* 3d ago.* actorha replica discard mail 20270114-093012", note);
+    }
+
+    [Fact]
+    public void A_replacement_names_the_guests_whose_replica_is_their_only_copy()
+    {
+        var line = Assert.Single(ProxmoxReplacement.OnlyCopies(WithReplicas(), "applejack"));
+        Assert.EndsWith("actorha vm start mail --use-copy-on rainbowdash", line, StringComparison.Ordinal);
+        Assert.Empty(ProxmoxReplacement.OnlyCopies(WithReplicas(), "rainbowdash"));
+    }
+
+    private static StatusDto WithReplicas(params KeptCopyDto[] kept) =>
+        Samples.Well with { Vms = [Samples.Well.Vms[1] with { Replication = new("applejack", 10, 600, null, kept) }] };
+}
