@@ -58,8 +58,24 @@ public sealed class EverydayTests
     [Fact]
     public void A_loss_beyond_the_bound_and_a_wait_beyond_the_boots_are_not_listed()
     {
-        (_with.Guests[Mail].LostWrites, _with.Guests[Voice].Down) = (301, 241);
-        Assert.Equal([HarmKind.LostWrites, HarmKind.DownLonger], Unlisted());
+        (_with.Guests[Mail].LostWrites, _with.Guests[Voice].Down) = (601, 241);
+        Assert.Equal([HarmKind.LostWrites, HarmKind.DownLonger], Unlisted(Prices.Fence | Prices.Loss));
+    }
+
+    [Theory]
+    [InlineData(Prices.Fence, true)]
+    [InlineData(Prices.Fence | Prices.Loss, false)]
+    public void A_write_may_be_lost_only_if_the_event_says_so(Prices price, bool fails)
+    {
+        _with.Guests[Mail].LostWrites = 1;
+        Assert.Equal(fails, Unlisted(price).Contains(HarmKind.LostWrites));
+    }
+
+    [Fact]
+    public void A_guest_that_is_not_replicated_again_fails_the_table()
+    {
+        _with.Guests[Mail].IsLeftUnreplicated = true;
+        Assert.Contains(HarmKind.Unreplicated, Unlisted(Prices.Fence | Prices.Loss));
     }
 
     [Theory]

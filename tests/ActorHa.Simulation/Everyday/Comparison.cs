@@ -24,6 +24,12 @@ public enum HarmKind
     /// <summary>A failed host's guest is not back sooner, and no person was called at once.</summary>
     NoHelp,
 
+    /// <summary>A failed host's guest starts later than the manual promises.</summary>
+    StartsLate,
+
+    /// <summary>Both hosts are back, but a guest has no replica, or its job stays disabled.</summary>
+    Unreplicated,
+
     /// <summary>A person is called although waiting helps, or is advised to recover a cluster that is running.</summary>
     WrongAdvice,
 }
@@ -80,7 +86,11 @@ public sealed record Comparison(EverydaySite Site, EverydayEvent Event, Outcome 
     {
         var mustHelp = Event.FailedHost == guest.Home && (guest.FailsOver || with.NeedsPerson);
         var hasHelped = IsSooner(with, without) || with.CalledAfter <= Minute;
-        if (mustHelp && !hasHelped) yield return Of(HarmKind.NoHelp, "is not back sooner, and nobody is called");
+        if (mustHelp && !hasHelped) yield return Of(HarmKind.NoHelp, "is not back sooner, and nobody is called", with.Down);
+        var untilStart = with.Down - SiteControls.GuestBoot;
+        if (mustHelp && guest.FailsOver && untilStart > Event.StartsWithin)
+            yield return Of(HarmKind.StartsLate, $"starts after {untilStart:0} s");
+        if (with.IsLeftUnreplicated) yield return Of(HarmKind.Unreplicated, "is not replicated again");
         if (with.LostWrites > without.LostWrites)
             yield return Of(HarmKind.LostWrites, $"loses {with.LostWrites} s of writes", with.LostWrites);
         if (without.NeedsPerson) yield break;

@@ -19,7 +19,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     private const string LongDrop = "a link drops for 30 s";
 
     // The times that the manual states, in seconds. They are not read from the product, so that a changed timer fails the table.
-    private const int SuspectAfter = 10;
+    private const int NoLoadEndsTheWait = 15;
     private const int IsolationLimit = 120;
     private const int WatchdogTimeout = 10;
     private const int SurvivesWithoutMajority = 60;
@@ -35,6 +35,9 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     /// time on the other host counts only as the 60 s of one more boot.
     /// </summary>
     public int? FirstToShutDown { get; init; }
+
+    /// <summary>The seconds within which the failed host's guest must be started, if the manual promises that.</summary>
+    public int? StartsWithin { get; init; }
 
     /// <summary>The only prices that it may pay. Any other worse result fails the table.</summary>
     public Prices MayPay { get; init; }
@@ -62,12 +65,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
             foreach (var seconds in Lengths(8, 3, 30, 300))
             {
                 yield return Drop(site, member, seconds);
-                yield return new($"a member stalls for {(seconds < 10 ? "up to 8 s" : "30 s or 5 min")}",
-                    $"{NameOf(member)} stalls for {seconds} s",
-                    controls => Stall(controls, member, seconds))
-                {
-                    MayPay = member != Witness && seconds > SuspectAfter ? Prices.Fence | Prices.Reset : Prices.None,
-                };
+                yield return Stall(site, member, seconds);
             }
             foreach (var seconds in Lengths(5, 1, 120))
                 yield return new($"an agent is down for {(seconds < 10 ? "up to 5 s" : "2 min")}",
@@ -106,7 +104,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     {
         var group = seconds switch
         {
-            < SuspectAfter => "a link drops for up to 9 s",
+            < 10 => "a link drops for up to 9 s",
             < 30 => MediumDrop,
             30 => LongDrop,
             _ => "a link drops for 5 min",
@@ -117,18 +115,39 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
         };
     }
 
+    private static EverydayEvent Stall(EverydaySite site, int member, int seconds)
+    {
+        var length = seconds switch
+        {
+            < 10 => "up to 8 s",
+            < 30 => "11 to 29 s",
+            _ => "30 s or 5 min",
+        };
+        return new($"a member stalls for {length}", $"{NameOf(member)} stalls for {seconds} s", controls =>
+        {
+            controls.Machine(member).Freeze();
+            controls.After(seconds, controls.Machine(member).Thaw);
+        })
+        {
+            MayPay = member != Witness && seconds >= site.SuspectAfter ? Prices.Fence | Prices.Reset : Prices.None,
+        };
+    }
+
     private static Prices PricesOfDrop(EverydaySite site, int seconds)
     {
         if (site.HasSecondLink) return seconds > IsolationLimit ? Prices.Fence : Prices.None;
 
         // Nobody reaches the BMC of a host whose port is down, so only its watchdog can fence it.
         if (site.BmcSharesPort) return seconds > SurvivesWithoutMajority ? Prices.Fence | Prices.Reset : Prices.None;
-        return seconds > SuspectAfter ? Prices.Fence : Prices.None;
+        if (seconds > site.SuspectAfter + EverydaySite.WaitForHost.TotalSeconds) return Prices.Fence | Prices.Loss;
+        return seconds >= site.SuspectAfter ? Prices.Fence : Prices.None;
     }
 
     private static IEnumerable<EverydayEvent> MoreDrops(EverydaySite site, int host)
     {
         foreach (var seconds in (int[])[9, 11, 13, 20, 29]) yield return Drop(site, host, seconds);
+        if (site.HasReplicas)
+            foreach (var seconds in (int[])[11, 20, 29]) yield return Stall(site, host, seconds);
         foreach (var (seconds, gap) in ((int, int)[])[(3, 2), (8, 5)])
             yield return new("a link drops four times for up to 8 s",
                 $"the link of {NameOf(host)} drops four times for {seconds} s, {gap} s apart",
@@ -169,7 +188,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     {
         const string Together = "the power fails, and all return together";
         const string Apart = "the power fails, and they return up to 10 min apart";
-        const Prices OfALateMember = Prices.Fence | Prices.Majority | Prices.BootWait;
+        const Prices OfALateMember = Prices.Fence | Prices.Loss | Prices.Majority | Prices.BootWait;
         int[] lengths = site.IsDeviceVariant ? [10] : [10, 900];
         int[][] orders = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]];
         foreach (var seconds in lengths)
@@ -232,25 +251,39 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
 
     private static IEnumerable<EverydayEvent> Failures(EverydaySite site, int host)
     {
+        const string Dips = "has a dip in its supply";
         yield return Failure("a host crashes and reboots", "crashes and reboots", controls => controls.Crash(host));
         yield return Failure("a host hangs", "hangs", controls => controls.Machine(host).Freeze(kernelLives: false));
         foreach (var seconds in (int[])[30, 600])
-            yield return Failure("a cord is pulled", $"loses its cord for {seconds} s", controls => PullCord(controls, host, seconds));
-        foreach (var seconds in (int[])[1, 5])
-            yield return Failure("one host's supply dips for up to 5 s", $"has a dip in its supply for {seconds} s",
-                controls => PullCord(controls, host, seconds));
+            yield return WithoutSupply("a cord is pulled", "loses its cord", seconds) with { StartsWithin = site.HasReplicas ? 35 : null };
+        foreach (var seconds in (int[])[1, 5]) yield return WithoutSupply("one host's supply dips for up to 5 s", Dips, seconds);
+        if (site.HasReplicas)
+        {
+            foreach (var seconds in (int[])[10, 14]) yield return WithoutSupply("one host's supply dips for 10 to 14 s", Dips, seconds);
+            var quickBoot = Failure("a host hangs, and boots in 40 s", "hangs, and boots in 40 s", controls =>
+            {
+                controls.Machine(host).BootTime = TimeSpan.FromSeconds(40);
+                controls.Machine(host).Freeze(kernelLives: false);
+            });
+            yield return quickBoot with { StartsWithin = 120 };
+        }
 
         // The result depends on the second in which the power returns. The first host has more to lose, so it gets each of them.
         foreach (var seconds in host == 0 ? Enumerable.Range(16, 6) : [18])
-            yield return Failure("a cord returns after 16 to 21 s", $"has a dip in its supply for {seconds} s",
-                controls => PullCord(controls, host, seconds));
+            yield return WithoutSupply("a cord returns after 16 to 21 s", Dips, seconds);
         if (!site.IsProxmox) yield break;
         var withoutVote = Failure("a host crashes while the QDevice is stopped", "crashes while the QDevice is stopped", controls =>
         {
             controls.World.Corosync.IsQDeviceDead = true;
             controls.Crash(host);
         });
-        yield return withoutVote with { MayPay = Prices.Fence | Prices.StaysOff };
+        yield return withoutVote with { MayPay = Prices.Fence | Prices.Loss | Prices.StaysOff };
+
+        EverydayEvent WithoutSupply(string group, string what, int seconds) =>
+            Failure(group, $"{what} for {seconds} s", controls => PullCord(controls, host, seconds)) with
+            {
+                MayPay = seconds > NoLoadEndsTheWait ? Prices.Fence | Prices.Loss : Prices.Fence,
+            };
 
         EverydayEvent Failure(string group, string what, Action<SiteControls> play) =>
             new(group, $"{NameOf(host)} {what}", play) { FailedHost = host, MayPay = Prices.Fence };
@@ -266,12 +299,6 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
                 controls.TakeAway(away, 200);
                 controls.After(60, () => brief.Play(controls));
             });
-
-    private static void Stall(SiteControls controls, int member, int seconds)
-    {
-        controls.Machine(member).Freeze();
-        controls.After(seconds, controls.Machine(member).Thaw);
-    }
 
     private static void CrashAgent(SiteControls controls, int member, int seconds)
     {

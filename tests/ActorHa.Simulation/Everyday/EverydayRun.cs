@@ -38,6 +38,7 @@ internal sealed class EverydayRun
 
     private bool IsQuiet =>
         _outcome.Guests.All(guest => !guest.NeedsPerson)
+        && !EverydaySite.Guests.Any(IsUnreplicated)
         && _world.Members.All(member => member.Mind is not null)
         && _world.Hosts.All(host => !_world.Journal.State.Host(host.Name).IsClosed);
 
@@ -201,6 +202,7 @@ internal sealed class EverydayRun
             outcome.Restarts = _processes[guest.Name].Count(process => !process.CameByMigration) - 1;
             outcome.UncleanRestarts = _processes[guest.Name].Count(process => process.HasLostPower);
             outcome.LostWrites = LostWritesOf(guest);
+            outcome.IsLeftUnreplicated = IsUnreplicated(guest);
         }
         foreach (var (host, outcome) in _world.Hosts.Zip(_outcome.Hosts))
         {
@@ -210,6 +212,12 @@ internal sealed class EverydayRun
             outcome.Boot = (host.Machine.BootTime ?? _world.BootTime).TotalSeconds;
         }
         return _outcome;
+    }
+
+    private bool IsUnreplicated(EverydayGuest guest)
+    {
+        if (SimReplication.Of(_world, guest.Name) is not { } replication || !_world.Hosts.All(IsUp)) return false;
+        return replication.Jobs.Exists(job => !job.IsEnabled || replication.PoolOf(job.Target).Disks.Contains(null));
     }
 
     /// <summary>A replicated guest writes once a second. On any other storage, a lost write is a breach.</summary>

@@ -28,7 +28,10 @@ public enum SiteStorage
 public sealed record EverydaySite(string Name, string Description, SiteStorage Storage, ImmutableArray<DeviceKind> Devices)
 {
     /// <summary>The bound of a replicated guest's loss.</summary>
-    public static readonly TimeSpan MaxDataLoss = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan MaxDataLoss = TimeSpan.FromMinutes(10);
+
+    /// <summary>How long a replicated guest waits for its fenced host. <c>vm add</c> proposes this and that bound.</summary>
+    public static readonly TimeSpan WaitForHost = TimeSpan.FromMinutes(3);
 
     /// <summary>Each host has a guest that can fail over, and the first also has one that cannot.</summary>
     public static readonly ImmutableArray<EverydayGuest> Guests =
@@ -45,7 +48,8 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
             HasWatchdogs = true,
             HasSecondLink = true,
         },
-        new("small-pcs", "smart plugs with meters, a switch, ZFS replication", SiteStorage.Zfs, [DeviceKind.Plug]),
+        new("small-pcs", "smart plugs with meters, a switch, ZFS replication every 5 min, pools that are two thirds full",
+            SiteStorage.Zfs, [DeviceKind.Plug]),
         new("chassis", "an Intel Modular Server, with its switch and its shared storage", SiteStorage.Chassis, [DeviceKind.Chassis]),
         new("drbd", "BMCs and a PDU as second level, a switch, libvirt on DRBD", SiteStorage.Drbd, [DeviceKind.Bmc, DeviceKind.Pdu]),
         new("distant", "as *servers* without the cable; the witness is 100 ms away and does not fence", SiteStorage.Nfs, [DeviceKind.Bmc])
@@ -97,6 +101,12 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
     /// <summary>Whether its hypervisor is Proxmox VE. Otherwise it is libvirt.</summary>
     public bool IsProxmox => Storage != SiteStorage.Drbd;
 
+    /// <summary>Whether a failover loses writes, so that the old host comes first.</summary>
+    public bool HasReplicas => Storage == SiteStorage.Zfs;
+
+    /// <summary>The seconds that the manual states. They are not read from the product, so that a changed timer fails the table.</summary>
+    public int SuspectAfter => HasReplicas ? 30 : 10;
+
     /// <summary>Whether the storage is a device of its own.</summary>
     public bool HasSharedStorage => Storage is SiteStorage.Nfs or SiteStorage.Chassis;
 
@@ -116,10 +126,19 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
         world.Storage.NamesBoots = Storage == SiteStorage.Nfs && HasWatchdogs;
         foreach (var guest in Guests.Where(guest => guest.FailsOver))
         {
-            if (Storage == SiteStorage.Zfs) world.Storage.Zfs.Replicate(guest.Name, world.Hosts[guest.Home]);
+            if (HasReplicas) world.Storage.Zfs.Replicate(guest.Name, world.Hosts[guest.Home]);
             if (Storage == SiteStorage.Drbd) world.Storage.Replicas.Add(new(world, guest.Name.Value, isGuarded: true));
         }
         world.Boot(Site.Config(Configure), settle: 65);
+        if (HasReplicas) UseRealPools(world.Storage.Zfs);
+    }
+
+    /// <summary>A whole volume is 100 GB on a gigabit link.</summary>
+    private static void UseRealPools(SimZfs zfs)
+    {
+        zfs.Interval = TimeSpan.FromMinutes(5);
+        zfs.WholeVolume = TimeSpan.FromMinutes(15);
+        zfs.Fill(2.0 / 3);
     }
 
     private static bool IsPortDown(WorldModel world, SimMachine machine)
@@ -145,7 +164,8 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
                 Failover = guest.FailsOver,
                 Driver = IsProxmox ? "proxmox" : "libvirt",
                 Definition = SimStorage.Definition([guest.Name.Value]),
-                MaxDataLoss = guest.FailsOver && Storage == SiteStorage.Zfs ? MaxDataLoss : null,
+                MaxDataLoss = guest.FailsOver && HasReplicas ? MaxDataLoss : null,
+                WaitForHost = guest.FailsOver && HasReplicas ? WaitForHost : TimeSpan.Zero,
             };
     }
 }

@@ -39,6 +39,9 @@ public sealed record GuestOutcome(string Name)
     /// <summary>It is still down in the end.</summary>
     public bool NeedsPerson { get; set; }
 
+    /// <summary>Both hosts are up in the end, but its job is disabled, or has to send its disks whole.</summary>
+    public bool IsLeftUnreplicated { get; set; }
+
     /// <summary>Whether it has run on the other host.</summary>
     public bool HasMoved { get; set; }
 

@@ -26,6 +26,9 @@ public enum Prices
 
     /// <summary>The outlet of a host that was shut down cleanly is cut. The host boots late, but it must boot.</summary>
     OffUntilTheOthersBoot = 32,
+
+    /// <summary>A host draws no power for over 15 s, or is not back within the time for which its replicated guests wait.</summary>
+    Loss = 64,
 }
 
 /// <summary>
@@ -44,10 +47,20 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
     [
         new(
             "fence",
-            "A host that is silent for over 10 s is fenced if that brings a guest back. Its guests restart, a replica loses what its "
-            + "`max-data-loss` allows, and those that cannot fail over wait for its boot. With a second link, the same holds for a host "
-            + "whose guests have had no network for 2 min (`isolation-limit`) and cannot be moved.",
-            (c, harm) => MayPay(c, Prices.Fence) && IsOfOneFence(c, harm)),
+            "A host that is silent for over 10 s, or 30 s with replicas, is fenced if that brings a guest back. Its guests restart, and "
+            + "those that cannot fail over wait for its boot. With a second link, the same holds for a host whose guests have had no "
+            + "network for 2 min (`isolation-limit`) and cannot be moved.",
+            (c, harm) => MayPay(c, Prices.Fence) && IsOfOneFailover(c, harm)),
+        new(
+            "wait",
+            "A replicated guest waits up to 3 min for its fenced host to boot, because it then loses no write. It restarts there, and is "
+            + "back no sooner than that host.",
+            (c, harm) => MayPay(c, Prices.Fence) && c.Site.HasReplicas && IsOfTheWait(c, harm)),
+        new(
+            "loss",
+            "If its host draws no power for over 15 s, or is not back within those 3 min, a guest starts on its replica. It loses the "
+            + "writes since the last run of its job.",
+            (c, harm) => MayPay(c, Prices.Loss) && IsOfOneLoss(c, harm)),
         new(
             "majority",
             "Nothing starts without a majority. A host that is up alone waits for a second member.",
@@ -89,16 +102,26 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
     private static bool HasFailedOver(Comparison c, int host) =>
         EverydaySite.Guests.Zip(c.Protected.Guests).Any(guest => guest.First.Home == host && guest.Second.HasMoved);
 
-    private static bool IsOfOneFence(Comparison c, Harm harm)
-    {
-        if (!HasFailedOver(c, harm.Host)) return false;
-        if (harm.Kind == HarmKind.LostWrites) return harm.Seconds <= EverydaySite.MaxDataLoss.TotalSeconds;
+    private static bool IsOfOneFailover(Comparison c, Harm harm) =>
+        HasFailedOver(c, harm.Host) && IsOfOneFence(c, harm, waitsForBoot: harm.Guest is { FailsOver: false });
 
+    private static bool IsOfOneFence(Comparison c, Harm harm, bool waitsForBoot)
+    {
         var host = c.Protected.Hosts[harm.Host];
         if (host is not { Cuts: 1, Resets: 0 }) return false;
-        var hostBoot = harm.Guest is { FailsOver: false } ? host.Boot : 0;
+        var hostBoot = waitsForBoot ? host.Boot : 0;
         return harm.Kind == HarmKind.Restart || IsDelay(harm, hostBoot + ExtraBoot(c, harm));
     }
+
+    private static bool IsOfTheWait(Comparison c, Harm harm)
+    {
+        if (harm.Kind != HarmKind.NoHelp) return IsOfOneFence(c, harm, waitsForBoot: true);
+        var untilStart = harm.Seconds - SiteControls.GuestBoot;
+        return untilStart <= EverydaySite.WaitForHost.TotalSeconds + Comparison.Minute;
+    }
+
+    private static bool IsOfOneLoss(Comparison c, Harm harm) =>
+        harm.Kind == HarmKind.LostWrites && HasFailedOver(c, harm.Host) && harm.Seconds <= EverydaySite.MaxDataLoss.TotalSeconds;
 
     private static bool IsOfOneReset(Comparison c, Harm harm)
     {
