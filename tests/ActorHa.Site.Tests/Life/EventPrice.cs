@@ -2,7 +2,7 @@ namespace ActorHa.Site.Tests;
 
 /// <summary>What an event may cost.</summary>
 /// <param name="Restarts">The guests that may restart, each as often as it is named.</param>
-/// <param name="IsSudden">Their host has had no time to send its last writes, so a replica may lose what its bound allows.</param>
+/// <param name="IsSudden">Their host has neither sent its last writes nor come back, so a replica may lose what its bound allows.</param>
 internal sealed record EventPrice(IReadOnlyList<string> Restarts, bool IsSudden = false)
 {
     public static readonly EventPrice Nothing = new([]);

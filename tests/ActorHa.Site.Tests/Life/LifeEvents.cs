@@ -25,7 +25,7 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         ("update", UpdateAsync),
         ("guest", AddAndDeleteGuestAsync),
         ("link-5s", () => DropLinkAsync(seconds: 5, isOutlasted: true)),
-        ("link-13s", () => DropLinkAsync(seconds: 13, isOutlasted: description.DirectLink)),
+        ("link-13s", () => DropLinkAsync(seconds: 13, isOutlasted: description.DirectLink || reference.WaitsForHost)),
         ("switch", RestartSwitchAsync),
         ("agent", KillAgentOnBusyHostAsync),
         ("etcd", StallEtcdAsync),
@@ -39,6 +39,7 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         ("hang-2", HangAsync),
         ("cord-1", PullCordAsync),
         ("cord-2", PullCordAsync),
+        .. reference.WaitsForHost ? [("dead", StayDeadAsync)] : Array.Empty<(string, Func<Task<EventPrice>>)>(),
     ];
 
     private IEnumerable<string> Members => description.Members.Select(member => member.Name);
@@ -127,7 +128,8 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         await SetCordAsync(host.Name, isIn: false);
         await WaitAsync(2);
         await SetCordAsync(host.Name, isIn: true);
-        return new(GuestsOf(host), IsSudden: true);
+        await AwaitBootAsync(host);
+        return new(GuestsOf(host));
     }
 
     /// <summary>The host of mail returns after the other has waited for it (<c>startup-grace</c>).</summary>
@@ -184,6 +186,7 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         {
             restarts.AddRange((await HangAsync()).Restarts);
             await settle();
+            if (reference.WaitsForHost) continue;
             await Console.RunAsync(other, $"vm move mail {name} --wait");
             await settle();
         }
@@ -204,8 +207,19 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
     {
         var host = await HostOfMailAsync();
         await _lab.FreezeAsync(host.Name);
-        await AwaitFailoverAsync(host.Name);
+        if (!reference.WaitsForHost) await AwaitFailoverAsync(host.Name);
         await AwaitBootAsync(host);
+        return new(GuestsOf(host));
+    }
+
+    /// <summary>The host draws power after its fence, but is never heard again. It is repaired when its guests run on the other.</summary>
+    private async Task<EventPrice> StayDeadAsync()
+    {
+        var host = await HostOfMailAsync();
+        await _lab.FreezeAsync(host.Name);
+        await _lab.AskAsync("cable", host.Name, "main", "down");
+        await AwaitFailoverAsync(host.Name);
+        await _lab.AskAsync("cable", host.Name, "main", "up");
         return new(GuestsOf(host), IsSudden: true);
     }
 

@@ -27,14 +27,14 @@ public class ZfsSite : ProxmoxHookedSite
           mkdir -p "$home/../store/lib/$HOSTNAME" && mount --bind "$home/../store/lib/$HOSTNAME" /var/lib
           [ -e "$home/pool" ] || [ "$HOSTNAME" != {{Hosts[0]}} ] || volumes='{{Volumes}}'
           boot "$home/pool" "$home/zfs.log" || exit
-          for volume in $volumes; do zfs create -V {{VolumeSize}} "tank/$volume"; done
+          for volume in $volumes; do zfs create {{VolumeOptions}} "tank/$volume"; done
         fi
         """;
 
     /// <summary>The volumes that the first host has at first.</summary>
     protected virtual string Volumes => $"{First} {Second}";
 
-    protected virtual string VolumeSize => "1024k";
+    protected virtual string VolumeOptions => "-V 1024k";
 
     protected string JobsFile => Path.Combine(Home, "store", "tree", "replication.cfg");
 
@@ -69,6 +69,10 @@ public class ZfsSite : ProxmoxHookedSite
         return [.. calls.Select(w => (Time(w[0]), Time(w[1]), w[2]))];
     }
 
+    /// <summary>The bytes of all that <c>zfs send</c> has sent since a host has booted.</summary>
+    public async Task<long> SentBytesAsync(string host) =>
+        (await DoAsync(host, "/bin/cat", "/run/zfs-sent")).Split('\n').Sum(bytes => long.Parse(bytes, CultureInfo.InvariantCulture));
+
     public override StandInNode Node(string host) =>
         base.Node(host) with { Zfs = $"{Machine}/zfs", ZfsVolumes = "nbd://127.0.0.1", SchedulerMs = 2000 };
 
@@ -96,21 +100,23 @@ public class ZfsSite : ProxmoxHookedSite
     }
 }
 
-/// <summary>The same with larger volumes, and with lists in the same pools. That VM also has a cloud-init drive.</summary>
+/// <summary>The same with larger, sparse volumes, and with lists in the same pools. That VM also has a cloud-init drive.</summary>
 public sealed class ZfsSiteOfTwo : ZfsSite
 {
     public const string ListsJob = "102-0", ListsDisk = "vm-102-disk-0", CloudInit = "vm-102-cloudinit";
 
-    public const long VolumeBytes = 16 << 20;
-
     /// <summary>How many jobs are disabled.</summary>
     public int DisabledJobs => File.ReadLines(JobsFile).Count(line => line.Trim() == "disable 1");
 
-    protected override string MoreKeys => $"{base.MoreKeys}\ncluster.vms.lists.max-data-loss = 30m";
+    protected override string MoreKeys => $"""
+        {base.MoreKeys}
+        cluster.vms.lists.max-data-loss = 30m
+        cluster.policies.unsent-writes = keep-if-room
+        """;
 
     protected override string Volumes => $"{base.Volumes} {ListsDisk} {CloudInit}";
 
-    protected override string VolumeSize => $"{VolumeBytes}";
+    protected override string VolumeOptions => "-s -V 16M";
 
     protected override string[] DiskArguments(string vm) => vm == "lists" ? [] : base.DiskArguments(vm);
 
@@ -118,6 +124,7 @@ public sealed class ZfsSiteOfTwo : ZfsSite
     {
         var described = base.Describe(site);
         Edit("lists", text => $"{text}virtio0: tank:{ListsDisk},size=16M\nide2: tank:{CloudInit},media=cdrom\n");
+        File.AppendAllText(StorageConfiguration, "\tsparse 1\n");
         File.AppendAllText(JobsFile, DisabledJob(ListsJob));
         return described with { UnwatchedDisks = ["mail", "lists"] };
     }

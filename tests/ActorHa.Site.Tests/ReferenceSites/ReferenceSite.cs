@@ -8,6 +8,9 @@ internal abstract class ReferenceSite(SiteMachines machines)
     /// <summary>How much a guest may lose when its host fails.</summary>
     public virtual TimeSpan MaxDataLoss => TimeSpan.Zero;
 
+    /// <summary>Whether its guests wait for their fenced host, because a failover would lose writes.</summary>
+    public bool WaitsForHost => MaxDataLoss > TimeSpan.Zero;
+
     protected SiteMachines Machines => machines;
 
     /// <summary>Adds its fence devices and links to three plain machines.</summary>

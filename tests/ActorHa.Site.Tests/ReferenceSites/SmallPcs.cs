@@ -61,10 +61,17 @@ internal sealed class SmallPcs(SiteMachines machines) : ProxmoxNodes(machines)
         await CreateGuestsAsync();
     }
 
+    /// <summary>Other data fills each pool to two thirds.</summary>
+    public override Task AddCountingGuestsAsync() => Machines.OnHostsAsync("""
+        set -- $(/usr/local/sbin/zfs list -Hp -o used,available tank)
+        /usr/local/sbin/zfs create -o mountpoint=none -o reservation=$((($1 + $2) * 2 / 3 - $1)) tank/other
+        """);
+
+    /// <summary>With <c>--yes</c>, <c>vm add</c> accepts no loss, so the keys that it proposes are set afterwards.</summary>
     public override async Task ProtectAsync(string host, string name)
     {
         await RunAsync(host, $"pvesr create-local-job {IdOf(name)}-0 {SiteMachines.Hosts.Single(other => other != host)} --schedule '*/5'");
         await base.ProtectAsync(host, name);
-        await Machines.Console.RunAsync(host, $"vm set {name} max-data-loss=10m");
+        await Machines.Console.RunAsync(host, $"vm set {name} max-data-loss=10m wait-for-host=3m");
     }
 }
