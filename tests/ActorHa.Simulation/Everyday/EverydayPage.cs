@@ -58,6 +58,7 @@ internal static class EverydayPage
                where guest.First.FailsOver && guest.First.Home == result.Event.FailedHost
                select guest.Second,
         ];
-        return [guests.Exists(guest => guest.CalledAfter is not null) ? "calls you" : $"back in {guests.Max(guest => guest.Down):0} s"];
+        var needsPerson = guests.Exists(guest => guest.NeedsPerson || guest.CalledAfter < AdviceCheck.LongWait);
+        return [needsPerson ? "calls you" : $"back in {guests.Max(guest => guest.Down):0} s"];
     }
 }

@@ -53,8 +53,8 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
             (c, harm) => MayPay(c, Prices.Fence) && IsOfOneFailover(c, harm)),
         new(
             "wait",
-            "A replicated guest waits up to 3 min for its fenced host to boot, because it then loses no write. It restarts there, and is "
-            + "back no sooner than that host.",
+            "A replicated guest waits up to 3 min for its fenced host to boot, because it then loses no write. It restarts, and is back "
+            + "no sooner than that host.",
             (c, harm) => MayPay(c, Prices.Fence) && c.Site.HasReplicas && IsOfTheWait(c, harm)),
         new(
             "loss",

@@ -186,7 +186,6 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         {
             restarts.AddRange((await HangAsync()).Restarts);
             await settle();
-            if (reference.WaitsForHost) continue;
             await Console.RunAsync(other, $"vm move mail {name} --wait");
             await settle();
         }
@@ -207,7 +206,7 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
     {
         var host = await HostOfMailAsync();
         await _lab.FreezeAsync(host.Name);
-        if (!reference.WaitsForHost) await AwaitFailoverAsync(host.Name);
+        await AwaitFailoverAsync(host.Name);
         await AwaitBootAsync(host);
         return new(GuestsOf(host));
     }

@@ -173,7 +173,8 @@ public sealed class Player
             case "drill-watchdog": _world.Admin.Command(new DrillWatchdog(new(w[1]), "operator") { Force = w.Count > 2 }); break;
             case "drill": _world.Admin.Command(new DrillHost(new(w[1]), "operator") { Force = w.Count > 2 }); break;
             case "firmware-watchdog":
-                (w.Member.Watchdog.Identity, w.Member.Watchdog.Expiries) = (WatchdogExpiries.FirmwareIdentity, w.Is(2, "twice", "once") ? 2 : 1);
+                w.Member.Watchdog.Identity = WatchdogExpiries.FirmwareIdentity;
+                w.Member.Watchdog.Expiries = w.Is(2, "twice", "once") ? 2 : 1;
                 break;
             case "watchdog": (w.Member.Watchdog.Broken, w.Member.Watchdog.Refuses) = (w[2] == "lies", w[2] == "refuses"); break;
             case "expect": Expect(w); break;
