@@ -211,14 +211,15 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         return new(GuestsOf(host));
     }
 
-    /// <summary>The host draws power after its fence, but is never heard again. It is repaired when its guests run on the other.</summary>
+    /// <summary>The host hangs, and again in the boot after its fence. It is repaired when its guests run on the other.</summary>
     private async Task<EventPrice> StayDeadAsync()
     {
         var host = await HostOfMailAsync();
         await _lab.FreezeAsync(host.Name);
-        await _lab.AskAsync("cable", host.Name, "main", "down");
+        await AwaitBootAsync(host);
+        await _lab.FreezeAsync(host.Name);
         await AwaitFailoverAsync(host.Name);
-        await _lab.AskAsync("cable", host.Name, "main", "up");
+        foreach (var isIn in (bool[])[false, true]) await SetCordAsync(host.Name, isIn);
         return new(GuestsOf(host), IsSudden: true);
     }
 
