@@ -80,12 +80,12 @@ public sealed class StorageMonitor(
     private async Task<DiskFacts> LookAtAsync(VmName vm, Subject subject, CancellationToken cancel)
     {
         var definition = subject.Definition;
-        var facts = await NoteFailureAsync(vm, "storage that answers", storage.LookAtDisksAsync(vm, definition, cancel));
+        var facts = await NoteFailureAsync(vm, "storage that answers", () => storage.LookAtDisksAsync(vm, definition, cancel));
         if (readModel.Now is { State: var s } && DrbdCopies.IsLeftPrimary(s, self, vm, facts))
             await storage.ReleaseDisksAsync(vm, definition, cancel);
         if (subject.Replication is not null)
         {
-            var look = replication.LookAtReplicationAsync(vm, definition, cancel);
+            var look = () => replication.LookAtReplicationAsync(vm, definition, cancel);
             facts = facts with { Replication = await NoteFailureAsync(vm, "a replica that it can read", look) };
         }
 
@@ -93,11 +93,11 @@ public sealed class StorageMonitor(
         return facts;
     }
 
-    private async Task<T> NoteFailureAsync<T>(VmName vm, string lack, Task<T> look)
+    private async Task<T> NoteFailureAsync<T>(VmName vm, string lack, Func<Task<T>> look)
     {
         try
         {
-            return await look;
+            return await look();
         }
         catch (IOException e)
         {

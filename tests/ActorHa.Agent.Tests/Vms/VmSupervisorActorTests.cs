@@ -94,7 +94,7 @@ public sealed class VmSupervisorActorTests : IDisposable
         Assert.True(IsAtRestAfter(watch));
         Assert.False(IsAtRestAfter(watch with { IsPolled = true }));
         Assert.False(IsAtRestAfter(new(VmMode.Start, new Epoch(5), 7, "", TimeSpan.Zero)));
-        Assert.False(IsAtRestAfter(watch with { Replication = new(7, null!, "proxmox", "101") }));
+        Assert.False(IsAtRestAfter(watch with { Replication = new(7, new(ReplicationAction.Keep), "proxmox", "101") }));
         Assert.False(IsAtRestAfter(watch with { Migration = new(7, MigrationStep.Receive, new MemberName("pve1")) }));
 
         bool IsAtRestAfter(VmOrder order)
