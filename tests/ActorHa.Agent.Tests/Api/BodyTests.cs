@@ -18,6 +18,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActorHa.Agent.Tests.Api;
 
 /// <summary>An invalid request body is refused, and never becomes a command.</summary>
+[Collection(nameof(MeasuresMemory))]
 public sealed class BodyTests : IAsyncLifetime, IDisposable
 {
     private static readonly Dictionary<string, string> Orders = new()
