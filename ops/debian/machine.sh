@@ -40,13 +40,13 @@ debian_root_with_qemu() {
 # debian_root_for_tutorials SUITE: the same with what the tutorials install downloaded into it, because the lab has no Internet.
 debian_root_for_tutorials() {
   local root=$roots/debian-$1-tutorials
-  if [ ! -e "$root/.complete" ] || ! compgen -G "$root/var/cache/apt/archives/busybox-static_*" >/dev/null; then
+  if [ ! -e "$root/.complete" ] || ! compgen -G "$root/var/cache/apt/archives/sshfs_*" >/dev/null; then
     copy_root "$(debian_root_with_qemu "$1")" "$root"
     echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
     chroot "$root" sh -ec '
       apt-get install -y --download-only etcd-server etcd-client ipmitool
       apt-get install -y --download-only --no-install-recommends libvirt-daemon-system qemu-utils virtinst postfix
-      apt-get install -y --download-only --no-install-recommends openssh-server python3 busybox-static' >"$root.log" 2>&1 ||
+      apt-get install -y --download-only --no-install-recommends openssh-server python3 busybox-static lxc sshfs' >"$root.log" 2>&1 ||
       fail "the packages could not be downloaded: see $root.log"
     touch "$root/.complete"
   fi
@@ -90,6 +90,10 @@ debian_root_with_zfs() {
     rm -f "$root"/usr/sbin/policy-rc.d "$root"/var/cache/apt/archives/*.deb
     touch "$root/.complete"
   fi
+  # A step of its own, so that a root without it need not compile ZFS again.
+  [ -e "$root/usr/lib/openssh/sftp-server" ] ||
+    chroot "$root" sh -ec 'apt-get update; apt-get install -y --no-install-recommends openssh-sftp-server' >>"$root.log" 2>&1 ||
+    fail "the SFTP server could not be installed: see $root.log"
   printf '%s\n' "$root"
 }
 

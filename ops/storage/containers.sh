@@ -47,7 +47,7 @@ install_pct() {
     run_on "$1" tar -x -C /usr/local/sbin
   on "$1" "cat >/usr/local/sbin/node.env <<END
 node=$1 pve=/etc/pve run=/run/pve task_logs=/var/log/pve/tasks snippets=/var/lib/vz/snippets refused=/outside/refused backups_last=/none
-lxc_path=/var/lib/lxc groups=/sys/fs/cgroup load=0 systemctl=systemctl mount_log=/outside/mounts
+lxc_path=/var/lib/lxc groups=/sys/fs/cgroup load=0 systemctl=systemctl store=/outside
 END
     printf '%s\n' [Unit] DefaultDependencies=no [Service] Delegate=yes KillMode=mixed \
       'ExecStart=/usr/local/sbin/ct-unit start %i' 'ExecStop=/usr/local/sbin/ct-unit stop %i' >/etc/systemd/system/pve-container@.service

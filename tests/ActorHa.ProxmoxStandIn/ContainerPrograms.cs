@@ -33,7 +33,7 @@ public static class ContainerPrograms
 
         File.WriteAllText(Path.Combine(folder, "node.env"), string.Create(CultureInfo.InvariantCulture, $"""
             node='{node.Name}' pve='{node.Mount}' run='{node.Run}' task_logs='{node.TaskLogs}' snippets='{node.Snippets}'
-            refused='{node.Refused}' backups_last='{node.BackupsLast}' mount_log='{node.Store}/mounts' load={node.LoadMs / 1000.0}
+            refused='{node.Refused}' backups_last='{node.BackupsLast}' store='{node.Store}' load={node.LoadMs / 1000.0}
             lxc_path='{node.LxcPath}' groups='{node.ControlGroups}' systemctl='{folder}/systemctl'
 
             """));

@@ -16,6 +16,7 @@ try
         "pct" => ContainerPrograms.Call("pct", words),
         "vzdump" when IsContainer(words[0]) => ContainerPrograms.Call("ct-api", ["root@pam", "vzdump", .. words]),
         "api" when words is [_, _, var id, ..] && IsContainer(id) => ContainerPrograms.Call("ct-api", words),
+        "ct-hand-over" => MigratingDisks.HandOverContainer(node, words[0], words[1]),
         "on-node" => Ssh.Run(node with { Name = words[0] }, words[1..]) is { Code: not 0 } end ? throw new PveException(end.Said) : 0,
         "vzdump" => new Backups(node).Begin(words, new Tasks(node)),
         "qmrestore" => new Creating(node, new Tasks(node)).BeginRestore(words),

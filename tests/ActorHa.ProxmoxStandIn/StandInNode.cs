@@ -84,7 +84,7 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     /// <summary>The file that says on which node a guest last booted, and the number of that boot.</summary>
     public string LastBootOf(string id) => Path.Combine(Store, $"{id}.boot");
 
-    /// <summary>A file with further arguments of a VM's QEMU, one on each line: its system and its network card.</summary>
+    /// <summary>A file with further arguments of a VM's QEMU, one on each line, or with further settings of a container's LXC.</summary>
     public string ArgumentsOf(string id) => Path.Combine(Store, $"{id}.arguments");
 
     /// <summary>The archive of a VM's newest backup, for <c>qmrestore</c>.</summary>
@@ -93,6 +93,9 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     /// <summary>The numbers of the VMs that a node has.</summary>
     internal IEnumerable<string> VmsOf(string node, string kind = "qemu-server") =>
         Directory.GetFiles(Path.Combine(Tree, "nodes", node, kind), "*.conf").Select(f => Path.GetFileNameWithoutExtension(f));
+
+    /// <summary>The numbers of its VMs and containers.</summary>
+    internal IEnumerable<string> GuestsOf(string node) => Kinds.Keys.SelectMany(kind => VmsOf(node, kind));
 
     /// <summary>
     /// Writes the node's description, and its programs <c>qm</c>, <c>vzdump</c>, <c>qmrestore</c>, <c>api</c>, <c>pvecm</c>,
@@ -111,7 +114,7 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
         string[] programs =
         [
             "qm", "vzdump", "qmrestore", "api", "pvecm", "pvesr", "pvesm", "ha-manager", "node", "send-away", "on-node",
-            "corosync-cmapctl", "corosync-quorumtool", "qdevice-unit",
+            "corosync-cmapctl", "corosync-quorumtool", "qdevice-unit", "ct-hand-over",
         ];
         var call = $"#!/bin/sh\nexec '{Programs.DotNet}' '{Programs.Self}' '{description}'";
         foreach (var program in programs) Programs.Write(Path.Combine(folder, program), $"{call} {program} \"$@\"\n");

@@ -1,6 +1,6 @@
 #!/bin/bash
 # What the stand-in's programs for containers share. They are shell scripts, so that they also run on hosts without .NET.
-# node.env sets: node, pve, run, task_logs, snippets, refused, backups_last, lxc_path, groups, load, systemctl and mount_log.
+# node.env sets: node, pve, run, task_logs, snippets, refused, backups_last, lxc_path, groups, load, systemctl and store.
 # shellcheck disable=SC2154
 set -eu
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:$PATH
@@ -46,7 +46,7 @@ hookscript() {
   [ -z "$script" ] || "$snippets/${script#*snippets/}" "$id" "$1" 9>&- || [ "$1" != pre-start ] || die "hookscript error for $id on $1"
 }
 
-# One line for each mount point, the root first: its file, device or folder, and its place in the container.
+# One line for each mount point, the root first: its file, device, folder or zfs:DATASET, and its place in the container.
 mount_points() {
   local value volume section
   { setting rootfs; setting 'mp[0-9]*'; } | while read -r value; do
@@ -54,6 +54,7 @@ mount_points() {
     if [[ $volume != /* ]]; then
       section=$(sed -n "/^[a-z]*: ${volume%%:*}\$/,/^\$/p" "$pve/storage.cfg")
       if [[ $section =~ vgname\ ([a-z]+) ]]; then volume=/dev/${BASH_REMATCH[1]}/${volume#*:}
+      elif [[ $section =~ ^zfspool:.*pool\ ([^[:space:]]+) ]]; then volume=zfs:${BASH_REMATCH[1]}/${volume#*:}
       elif [[ $section =~ path\ ([^[:space:]]+) ]]; then volume=${BASH_REMATCH[1]}/images/${volume#*:}; fi
     fi
     if [[ $value =~ ,mp=([^,]+) ]]; then echo "$volume ${BASH_REMATCH[1]}"; else echo "$volume /"; fi
@@ -65,7 +66,9 @@ activate() {
   local volume _
   mount_points | while read -r volume _; do
     [[ $volume != /dev/* ]] || lvchange -qq -a "$1" "$volume" 9>&-
-    [ "$1" = n ] || [ -e "$volume" ] || die "volume '$volume' does not exist"
+    if [ "$1" = n ]; then continue
+    elif [[ $volume == zfs:* ]]; then [ "$(zfs get -H -o value mounted "${volume#zfs:}")" = yes ] || zfs mount "${volume#zfs:}"
+    else [ -e "$volume" ] || die "volume '$volume' does not exist"; fi
   done
 }
 
@@ -74,12 +77,14 @@ mount_all() {
   local volume place
   mount_points | while read -r volume place; do
     mkdir -p "$1$place"
-    if [ -d "$volume" ]; then mount --bind "$volume" "$1$place"; else mount -t ext4 "$volume" "$1$place"; fi
+    if [[ $volume == zfs:* ]]; then mount-subvolume "${volume#zfs:}" "$1$place"
+    elif [ -d "$volume" ]; then mount --bind "$volume" "$1$place"
+    else mount -t ext4 "$volume" "$1$place"; fi
   done
-  echo "$node mounted $id" >>"$mount_log"
+  echo "$node mounted $id" >>"$store/mounts"
 }
 
 unmount_all() {
   umount --recursive "$1"
-  echo "$node unmounted $id" >>"$mount_log"
+  echo "$node unmounted $id" >>"$store/mounts"
 }

@@ -32,6 +32,13 @@ internal sealed class Configuration
         }
     }
 
+    /// <summary>That of a VM or a container of this node.</summary>
+    internal static Configuration OfGuest(StandInNode node, string id)
+    {
+        var ofContainer = node.ConfigurationOf(id, node.Name, "lxc");
+        return File.Exists(ofContainer) ? new(node, $"nodes/{node.Name}/lxc/{id}.conf", File.ReadAllLines(ofContainer)) : Read(node, id);
+    }
+
     private int End => _lines.FindIndex(l => l.StartsWith('[')) is >= 0 and var at ? at : _lines.Count;
 
     /// <summary>What counts now: not what waits for a start, nor what snapshots hold.</summary>

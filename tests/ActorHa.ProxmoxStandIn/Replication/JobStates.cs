@@ -35,7 +35,7 @@ internal sealed class JobStates(StandInNode node)
     internal void Import(string vm, string states) => Change(all => all[vm] = JsonSerializer.Deserialize<States>(states, Json)!);
 
     internal void ForgetVmsOfOtherNodes() =>
-        Change(all => all.Keys.Except(node.VmsOf(node.Name)).ToList().ForEach(vm => all.Remove(vm)));
+        Change(all => all.Keys.Except(node.GuestsOf(node.Name)).ToList().ForEach(vm => all.Remove(vm)));
 
     private Dictionary<string, States> Read() => File.Exists(node.ReplicationState)
         ? JsonSerializer.Deserialize<Dictionary<string, States>>(File.ReadAllText(node.ReplicationState), Json)!

@@ -29,7 +29,7 @@ internal sealed class Jobs(StandInNode node)
     internal void Create(string id, string target, string schedule)
     {
         var vm = id.Split('-')[0];
-        var source = node.Nodes.FirstOrDefault(each => node.VmsOf(each).Contains(vm))
+        var source = node.Nodes.FirstOrDefault(each => node.GuestsOf(each).Contains(vm))
             ?? throw new PveException($"Guest '{vm}' does not exist.");
         if (!node.Nodes.Contains(target)) throw new PveException($"Target '{target}' does not exist.");
         if (target == source) throw new PveException("Source and target must not be identical");
@@ -59,7 +59,7 @@ internal sealed class Jobs(StandInNode node)
     /// <summary>The jobs of this node's VMs. Asking reverses those whose VM has come here, also disabled ones.</summary>
     internal List<Job> Local()
     {
-        List<Job> Here() => All().FindAll(job => node.VmsOf(node.Name).Contains(job.Vm));
+        List<Job> Here() => All().FindAll(job => node.GuestsOf(node.Name).Contains(job.Vm));
         foreach (var job in Here().Where(job => job.Source != node.Name)) Reverse(job.Vm, job.Source ?? node.Name, node.Name);
         return Here().FindAll(job => job.Target != node.Name);
     }

@@ -13,6 +13,18 @@ internal sealed class MigratingDisks(StandInNode node, string id, Configuration 
 
     private string Socket => Path.Combine(node.Store, $"{id}.nbd");
 
+    /// <summary>All steps for a container, which is stopped by then (pve-container, <c>LXC::Migrate</c>).</summary>
+    internal static int HandOverContainer(StandInNode node, string id, string target)
+    {
+        using var held = Sending.Lock(node, id, seconds: 10);
+        var disks = new MigratingDisks(node, id, Configuration.OfGuest(node, id));
+        disks.Replicate(target, new Options([]));
+        disks.HandOver(target, () => File.Move(PathOn(node.Name), PathOn(target)));
+        return 0;
+
+        string PathOn(string name) => Path.Combine(node.Mount, "nodes", name, "lxc", $"{id}.conf");
+    }
+
     /// <summary>Runs the job that leads to the target, also if it is disabled.</summary>
     internal void Replicate(string target, Options options)
     {

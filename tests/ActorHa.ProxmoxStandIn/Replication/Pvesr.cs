@@ -51,7 +51,7 @@ internal sealed class Pvesr(StandInNode node)
         using var held = LockNode();
         var job = _jobs.Find(id);
         if (job.IsDisabled) throw new PveException($"job '{id}' is disabled");
-        if (!node.VmsOf(node.Name).Contains(job.Vm)) throw new PveException($"guest '{job.Vm}' is not on local node");
+        if (!node.GuestsOf(node.Name).Contains(job.Vm)) throw new PveException($"guest '{job.Vm}' is not on local node");
         if (job.Target == node.Name) throw new PveException("unable to sync to local node");
         Send(job);
     }

@@ -74,6 +74,6 @@ internal sealed class Receiving(StandInNode node)
     private string VmOfOtherNode(string job)
     {
         var vm = job.Split('-')[0];
-        return node.VmsOf(node.Name).Contains(vm) ? throw new PveException($"guest '{vm}' is on local node") : vm;
+        return node.GuestsOf(node.Name).Contains(vm) ? throw new PveException($"guest '{vm}' is on local node") : vm;
     }
 }

@@ -36,7 +36,7 @@ internal sealed class Sending(StandInNode node, Job job)
     private void Replicate(JobState state)
     {
         if (_began <= state.LastSync) throw new PveException($"start time before last sync ({_began} <= {state.LastSync})");
-        var volumes = _pool.DrivesOf(Configuration.Read(node, job.Vm)).Where(d => d.IsReplicated).Select(d => d.Volume).ToList();
+        var volumes = _pool.DrivesOf(Configuration.OfGuest(node, job.Vm)).Where(d => d.IsReplicated).Select(d => d.Volume).ToList();
         var here = volumes.ToDictionary(volume => volume, volume => _pool.Prune(volume, job.Id, state.LastSync));
         var there = JsonSerializer.Deserialize<Dictionary<string, List<ZfsSnapshot>>>(
             Checked(There(["pvesr", "prepare-local-job", job.Id, .. volumes, "--last_sync", $"{state.LastSync}"])))!;
@@ -61,7 +61,7 @@ internal sealed class Sending(StandInNode node, Job job)
 
     private string BaseOf(string volume, List<ZfsSnapshot> common, string last)
     {
-        var configuration = Configuration.Read(node, job.Vm);
+        var configuration = Configuration.OfGuest(node, job.Vm);
         var usable = common
             .Where(s => s.Name.StartsWith("__replicate_", StringComparison.Ordinal) || configuration.Snapshot(s.Name) is not null);
         return (common.Find(s => s.Name == last) ?? usable.MaxBy(s => s.Created))?.Name

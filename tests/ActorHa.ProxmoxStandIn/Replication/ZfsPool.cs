@@ -44,7 +44,7 @@ internal sealed partial class ZfsPool(StandInNode node)
     /// <summary>The volumes of a storage that belong to a VM by their names.</summary>
     internal IEnumerable<string> VolumesOf(string storage, string vm) =>
         Rows("list", "-o", "name,volsize,origin,type,refquota", "-t", "volume,filesystem", "-d1", "-Hp", PoolOf(storage)!)
-            .Select(row => row[0].Split('/')[^1]).Where(name => name.StartsWith($"vm-{vm}-", StringComparison.Ordinal))
+            .Select(row => row[0].Split('/')[^1]).Where(name => name.Split('-') is ["vm" or "subvol", var owner, _, ..] && owner == vm)
             .Select(name => $"{storage}:{name}");
 
     internal List<ZfsSnapshot> SnapshotsOf(string volume) =>
@@ -113,6 +113,6 @@ internal sealed partial class ZfsPool(StandInNode node)
 
     private Section? StorageOf(string name) => Section.Read(node, "storage.cfg").Find(s => s.Kind == "zfspool" && s.Id == name);
 
-    [GeneratedRegex(@"^((?:scsi|virtio|sata)\d+): ([^,]+).*")]
+    [GeneratedRegex(@"^(rootfs|(?:scsi|virtio|sata|mp)\d+): ([^,]+).*")]
     private static partial Regex DriveLine();
 }

@@ -6,4 +6,7 @@ namespace ActorHa.Site.Tests;
 internal sealed record EventPrice(IReadOnlyList<string> Restarts, bool IsSudden = false)
 {
     public static readonly EventPrice Nothing = new([]);
+
+    /// <summary>How often a guest may restart. Each move restarts the container, so it may as often as all VMs together.</summary>
+    public int RestartsOf(string guest) => guest == ZfsContainer.Name ? Restarts.Count : Restarts.Count(each => each == guest);
 }

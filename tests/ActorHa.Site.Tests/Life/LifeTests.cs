@@ -64,10 +64,12 @@ public abstract class LifeTests(ITestOutputHelper output, string pageName) : Ref
     {
         Say($"The event {name} begins.");
         var (began, messagesBefore) = (LabClock.Now, await MessagesAsync());
+        var writesBefore = ContainerWrites().Length;
         var price = await play();
         await SettleAsync();
 
         var guests = SiteFiles.Vms.ToDictionary(guest => guest, guest => GuestHistory.Of(GuestMarks.Read(Paths.Dir, guest), began));
+        if (writesBefore > 0) guests[ZfsContainer.Name] = GuestHistory.OfContainer(ContainerWrites(), from: writesBefore);
         var down = guests.ToLookup(guest => guest.Key is not (LifeEvents.Bound or LifeEvents.Unmanaged), guest => guest.Value.Down);
         var (restarts, lost) = (guests.Values.Sum(guest => guest.Restarts), guests.Values.Sum(guest => guest.LostWrites));
         var messages = await MessagesAsync() - messagesBefore;
@@ -77,7 +79,7 @@ public abstract class LifeTests(ITestOutputHelper output, string pageName) : Ref
         Assert.True(verdict.Clean, verdict.ToText());
         foreach (var (guest, history) in guests)
         {
-            var allowedRestarts = price.Restarts.Count(each => each == guest);
+            var allowedRestarts = price.RestartsOf(guest);
             var allowedLoss = price.IsSudden && allowedRestarts > 0 ? Reference.MaxDataLoss : TimeSpan.Zero;
             Assert.True(history.Restarts <= allowedRestarts, $"{name}: {guest} may restart {allowedRestarts} times: {history}");
             Assert.True(history.LostTime <= allowedLoss, $"{name}: {guest} may lose {allowedLoss}: {history}");
@@ -89,8 +91,13 @@ public abstract class LifeTests(ITestOutputHelper output, string pageName) : Ref
     {
         await AwaitAllWellAsync();
         foreach (var guest in SiteFiles.Vms) await GuestMarks.AwaitNextAsync(Paths.Dir, guest);
+        var writes = ContainerWrites().Length;
+        if (Reference.ContainerWrites is not null)
+            await Site.AwaitAsync("the container to write", () => Task.FromResult(ContainerWrites().Length > writes), Generous);
         await AwaitAllWellAsync();
     }
+
+    private string[] ContainerWrites() => Reference.ContainerWrites is { } file ? File.ReadAllLines(file) : [];
 
     private async Task<int> MessagesAsync() => Regex.Count(await Machines.MailAsync(), @"^Subject: \[", RegexOptions.Multiline);
 

@@ -8,7 +8,7 @@ namespace ActorHa.Site.Tests;
 /// <summary>The stand-in is where Proxmox VE has its programs and files, so the package runs with its default settings.</summary>
 internal abstract class ProxmoxNodes(SiteMachines machines) : ReferenceSite(machines)
 {
-    private static readonly List<string> Guests = [.. SiteFiles.Vms, "wiki"];
+    private static readonly List<string> Guests = [.. SiteFiles.Vms, "wiki", ZfsContainer.Name];
 
     /// <summary>The name of the guests' storage.</summary>
     protected abstract string StorageName { get; }

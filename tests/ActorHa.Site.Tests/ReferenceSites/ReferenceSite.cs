@@ -11,6 +11,9 @@ internal abstract class ReferenceSite(SiteMachines machines)
     /// <summary>Whether its guests wait for their fenced host, because a failover would lose writes.</summary>
     public bool WaitsForHost => MaxDataLoss > TimeSpan.Zero;
 
+    /// <summary>The file in which its counting container lists its completed writes; null if it has no container.</summary>
+    public virtual string? ContainerWrites => null;
+
     protected SiteMachines Machines => machines;
 
     /// <summary>Adds its fence devices and links to three plain machines.</summary>

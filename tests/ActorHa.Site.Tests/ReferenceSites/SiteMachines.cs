@@ -74,7 +74,8 @@ internal sealed record SiteMachines(LabPaths Paths, MemberConsole Console, strin
             """);
     }
 
-    private async Task InstallAsync(string member, string packages)
+    /// <summary>Installs packages on one member.</summary>
+    public async Task InstallAsync(string member, string packages)
     {
         var install = $"DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends {packages} >/run/apt.log";
         var (code, _) = await Console.ExecuteAsync(member, install);

@@ -10,9 +10,13 @@ internal sealed class SmallPcs(SiteMachines machines) : ProxmoxNodes(machines)
 
     public override TimeSpan MaxDataLoss => TimeSpan.FromMinutes(10);
 
+    public override string ContainerWrites => Container.Writes;
+
+    private ZfsContainer Container => new(Machines, Node("pve1"));
+
     protected override string StorageName => "local-zfs";
 
-    protected override string StorageSection => "zfspool: local-zfs\n\tpool tank\n\tsparse 1\n\tcontent images\n";
+    protected override string StorageSection => "zfspool: local-zfs\n\tpool tank\n\tsparse 1\n\tcontent images,rootdir\n";
 
     public override SiteDescription Describe(SiteDescription site) => site with { Device = "shelly", Bridge = "vmbr0" };
 
@@ -31,7 +35,7 @@ internal sealed class SmallPcs(SiteMachines machines) : ProxmoxNodes(machines)
         await SiteMachines.RunAsync("""cp -a "$1" "$2" """, Environment.GetEnvironmentVariable("ACTORHA_ZFS")!, machine);
         await StartNodesAsync("busybox-static");
         await Machines.OnHostsAsync($"""
-            cp -a {machine}/zfs {machine}/dd {machine}/in-machine /usr/local/sbin
+            cp -a {machine}/zfs {machine}/dd {machine}/in-machine {machine}/mount-subvolume /usr/local/sbin
             mkdir -p {Store}/lib/$(hostname)/pve-manager
             ln -s {Store}/lib/$(hostname)/pve-manager /var/lib
             cat >/etc/systemd/system/zfs-import.service <<END
@@ -61,11 +65,17 @@ internal sealed class SmallPcs(SiteMachines machines) : ProxmoxNodes(machines)
         await CreateGuestsAsync();
     }
 
-    /// <summary>Other data fills each pool to two thirds.</summary>
-    public override Task AddCountingGuestsAsync() => Machines.OnHostsAsync("""
-        set -- $(/usr/local/sbin/zfs list -Hp -o used,available tank)
-        /usr/local/sbin/zfs create -o mountpoint=none -o reservation=$((($1 + $2) * 2 / 3 - $1)) tank/other
-        """);
+    /// <summary>Adds a container. Other data fills each pool to two thirds.</summary>
+    public override async Task AddCountingGuestsAsync()
+    {
+        await Container.CreateAsync();
+        await RunAsync("pve1", $"pct start {IdOf(ZfsContainer.Name)}");
+        await ProtectAsync("pve1", ZfsContainer.Name);
+        await Machines.OnHostsAsync("""
+            set -- $(/usr/local/sbin/zfs list -Hp -o used,available tank)
+            /usr/local/sbin/zfs create -o mountpoint=none -o reservation=$((($1 + $2) * 2 / 3 - $1)) tank/other
+            """);
+    }
 
     /// <summary>With <c>--yes</c>, <c>vm add</c> accepts no loss, so the keys that it proposes are set afterwards.</summary>
     public override async Task ProtectAsync(string host, string name)
