@@ -119,6 +119,9 @@ public sealed record DeviceConfig(
 /// <summary>All durations that decisions use. <c>hocon/reference.conf</c> explains what each trades.</summary>
 public sealed record Timers
 {
+    /// <summary>A link, a voter or a fence device that has been down for this long is no longer counted on.</summary>
+    internal static readonly TimeSpan DamagedAfter = TimeSpan.FromMinutes(1);
+
     /// <summary>Time between two heartbeats.</summary>
     public TimeSpan Beat { get; init; } = TimeSpan.FromMilliseconds(100);
 

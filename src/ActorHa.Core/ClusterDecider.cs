@@ -121,6 +121,7 @@ public static class ClusterDecider
         (MemberRules.EndMaintenance, Modes.Maintenance | Modes.Stopped),
         (ClusterStopRules.End, Modes.Stopped | Modes.Maintenance),
         (PowerOffLifetime.Expire, Modes.All),
+        (PowerCutRules.Lapse, Modes.All),
         (MemberRules.ResetFenceCount, Modes.Protected),
         (SilenceRules.Record, Modes.All),
         (UnknownReplicas.ChooseRunningCopy, Modes.Protected),

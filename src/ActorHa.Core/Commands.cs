@@ -74,7 +74,11 @@ public sealed record ApplyConfig(string Text, string Sha256, ClusterConfig Confi
 public sealed record AnnounceStop(TimeSpan Within, string Operator) : Command(Operator);
 
 /// <summary>The host is being shut down.</summary>
-public sealed record LeaveHost(string Operator) : Command(Operator);
+public sealed record LeaveHost(string Operator) : Command(Operator)
+{
+    /// <summary>The host is going to boot again at once.</summary>
+    public bool IsReboot { get; init; }
+}
 
 /// <summary>What an operator's command records, or why it is refused. Pure, as everything that decides.</summary>
 public static class CommandDecider
@@ -139,7 +143,7 @@ public static class CommandDecider
                 "host release", $"{c.Operator} releases {c.Host}: its fence count is reset", new HostReleased(c.Host, c.Operator)),
         AnnounceStop c => Decision.Record("agent stop", $"the agent of {v.Self} stops for at most {c.Within.TotalSeconds:0} s", new AgentStopAnnounced(v.Self, c.Within)),
         LeaveHost when !v.IsHost => Decision.Record("agent stop", $"the agent of {v.Self} stops", new AgentStopAnnounced(v.Self, TimeSpan.Zero)),
-        LeaveHost => Decision.Record("host leave", $"{v.Self} is being shut down: its VMs leave it", new HostLeaving(v.Self, s.Host(v.Self).Joined)),
+        LeaveHost c => Decision.Record("host leave", $"{v.Self} is being shut down: its VMs leave it", HostLeaving.Of(s, v.Self, c.IsReboot)),
         _ => Decision.Refused($"unknown command {command}"),
     };
 

@@ -56,6 +56,10 @@ public sealed record HostState
     /// <summary>It is being shut down cleanly: it releases its VMs and gets no new ones.</summary>
     public bool Leaving { get; init; }
 
+    /// <summary>It is leaving in order to boot again, so it gets its power back if it is fenced meanwhile.</summary>
+    [Since("0.8.0")]
+    public bool IsRebooting { get; init; }
+
     /// <summary>The operator who put it in standby; null = it is not. VMs run there only if no other host can take them.</summary>
     public string? Standby { get; init; }
 

@@ -23,16 +23,18 @@ public static class NewSiteSettings
 
     /// <summary>
     /// A host's watchdog with the times that fit the site's network. A further link to a majority carries the host through a restart of
-    /// the switch, so it keeps the short default.
+    /// the switch, so it keeps the short default. Its limit still allows the times of one link, which it needs when that link fails.
     /// </summary>
     public static WatchdogConfig Fit(ClusterConfig config, MemberName host, WatchdogConfig watchdog)
     {
-        var members = config.Hosts.Count + config.Witnesses.Count;
-        var hasSecondLink = config.Links.Values.Any(link => link.Addresses.ContainsKey(host) && link.Addresses.Count * 2 > members);
-        if (hasSecondLink) return watchdog;
         var slowest = WatchdogTiming.Wait(FeedForWithOneLink, watchdog.Timeout * 2);
-        return watchdog with { FeedFor = FeedForWithOneLink, TakeoverWithin = TimeSpan.FromSeconds(Math.Ceiling(slowest.TotalSeconds)) };
+        var fitting = watchdog with { TakeoverWithin = TimeSpan.FromSeconds(Math.Ceiling(slowest.TotalSeconds)) };
+        return SecondLinks.Of(config, host).Any() ? fitting : fitting with { FeedFor = FeedForWithOneLink };
     }
+
+    /// <summary>Whether its <c>takeover-within</c> would let the configuration have <see cref="FeedForWithOneLink"/>.</summary>
+    public static bool AllowsOneLink(WatchdogConfig watchdog) =>
+        WatchdogTiming.Wait(FeedForWithOneLink, watchdog.Timeout) <= watchdog.TakeoverWithin;
 
     /// <summary>Whether all guests that fail over have replicas, and there is one.</summary>
     public static bool HasOnlyReplicas(ClusterConfig config) =>

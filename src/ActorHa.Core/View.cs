@@ -66,6 +66,10 @@ public sealed record View
     /// <summary>On which links each of them is heard.</summary>
     public LinkView Links { get; init; } = LinkView.Empty;
 
+    /// <summary>The voters whose etcd does not answer this member, and since when.</summary>
+    public ImmutableSortedDictionary<MemberName, Instant> SilentVoters { get; init; } =
+        ImmutableSortedDictionary<MemberName, Instant>.Empty;
+
     /// <summary>What runs here; empty until the hypervisor was searched once.</summary>
     public ImmutableSortedDictionary<VmName, VmObservation> Vms { get; init; } = ImmutableSortedDictionary<VmName, VmObservation>.Empty;
 

@@ -119,7 +119,7 @@ public static class Sessions
     private static void Reboot(Script s)
     {
         var (machine, boot) = (s.Member.Machine, s.Member.Machine.Boot);
-        s.Member.Command(new LeaveHost(Who));
+        s.Member.Command(new LeaveHost(Who) { IsReboot = true });
         s.After(8, () =>
         {
             if (machine.Boot == boot && machine.Runs) s.PowerOff(s.Member);

@@ -26,7 +26,7 @@ internal sealed class GracefulStop(AgentContext agent, ClusterSystemHost cluster
             return new(true, "nothing is migrated: the policy is not shutdown = migrate");
         if (!agent.Gate.IsOpen) return new(true, "nothing is migrated: the cluster is in observe mode");
         if (!HostShutdown.IsUnderWay(agent.Settings.ApiSocket)) return new(true, "nothing is migrated: this host is not being shut down");
-        return await agent.Commands.IssueAsync(new LeaveHost(who));
+        return await agent.Commands.IssueAsync(Leave(who));
     }
 
     public async Task RunAsync()
@@ -34,7 +34,7 @@ internal sealed class GracefulStop(AgentContext agent, ClusterSystemHost cluster
         var shutdown = agent.Who.IsHost && HostShutdown.IsUnderWay(agent.Settings.ApiSocket);
         agent.Commands.Tell(new StopBegun());
         systemd.Notify(new ServiceState(shutdown ? "STATUS=the host is being shut down" : "STATUS=the agent stops"));
-        var answer = await IssueAsync(shutdown ? new LeaveHost("system") : new AnnounceStop(AwayWithin, "system"));
+        var answer = await IssueAsync(shutdown ? Leave("system") : new AnnounceStop(AwayWithin, "system"));
         var log = agent.Logs.CreateLogger("agent");
         AgentLog.Leaving(log, answer.Because);
         if (shutdown)
@@ -44,6 +44,8 @@ internal sealed class GracefulStop(AgentContext agent, ClusterSystemHost cluster
         // The watchdog is disarmed before the thread that feeds it ends. Without quorum it stays armed.
         await WhileAsync(() => IsWatchdogArmed, DisarmWithin);
     }
+
+    private static LeaveHost Leave(string who) => new(who) { IsReboot = HostShutdown.IsReboot() };
 
     private static async Task WhileAsync(Func<bool> condition, TimeSpan most)
     {

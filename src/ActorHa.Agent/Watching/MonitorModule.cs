@@ -5,6 +5,7 @@ using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Hooks;
 using ActorHa.Ports;
+using ActorHa.Ports.Api;
 using ActorHa.Setup.Services;
 
 namespace ActorHa.Agent.Watching;
@@ -59,13 +60,16 @@ public sealed class MonitorModule
     {
         var (self, metrics) = (agent.Who.Name, agent.Parts.Figures);
         MemberName[] others = [.. agent.Settings.Peers.Where(peer => peer.Value.Etcd is not null).Select(peer => peer.Key)];
-        var health = new EtcdHealthMonitor(agent.Parts.Probe, [self, .. others], TimeProvider.System);
+        var health = new EtcdHealthMonitor(agent.Parts.Probe, [self, .. others], agent.Commands.Tell, TimeProvider.System);
         foreach (var (name, job) in agent.Parts.StoreJobs) agent.Jobs.Add(name, job);
         agent.Jobs.Add("etcd health", health.RunAsync);
-        agent.Alarms.Add(() => agent.ReadModel.Now is { } now ? health.Alarms(now.View) : []);
+        agent.Alarms.Add(() => agent.ReadModel.Now is { } now ? Silent(now.State, now.View) : []);
         agent.Alarms.Add(() => EtcdAlarms.Of(metrics.Members), Logged);
         agent.Alarms.Add(() => EtcdAlarms.Behind(self, others.Length, LargeLost()) is { } alarm ? [alarm] : [], Logged);
         return health;
+
+        static IEnumerable<AlarmDto> Silent(ClusterState s, View v) =>
+            SilentVoters.Alarms(s, v).Select(alarm => AlarmKind.EtcdSilent.Raise(alarm.Because, alarm.Voter.Value));
 
         // Without processor time, a large request times out on any network.
         IReadOnlyList<MemberName> LargeLost() => agent.Processor.IsLasting ? [] : metrics.LargeLost;

@@ -25,7 +25,7 @@ internal sealed class WatchdogCommands(CommandContext call, SetupMachine machine
         PrintPlan([.. steps, .. _setup.Boot.Plan()]);
         if (!yes && !call.Terminal.Confirm("Set the watchdog up?")) return ExitCodes.Bad;
         var device = _setup.Apply(driver);
-        if (_setup.BootLoaderAdvice is { } advice) machine.Print(advice);
+        if (_setup.CommandLineAdvice is { } advice) machine.Print(advice);
         if (device is null)
         {
             machine.Print("The watchdog is set up, but not usable yet: its timer or driver cannot be released while this host runs.");
@@ -36,8 +36,6 @@ internal sealed class WatchdogCommands(CommandContext call, SetupMachine machine
 
         machine.Print($"{device.Path} ({device.Identity}) is ready for the agent. actorha watchdog release undoes this.");
         if (device.SettingAdvice is { } setting) machine.Print(setting);
-        if (_setup.StopsAtReboot)
-            machine.Print("The kernel's command line changes at the next boot. The reset in the watchdog's drill is enough for that.");
         machine.Print("Once it is configured and observe mode has ended, test it: actorha fence drill HOST --watchdog");
         return ExitCodes.Ok;
     }

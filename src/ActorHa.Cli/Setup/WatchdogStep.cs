@@ -42,7 +42,7 @@ internal static partial class WatchdogStep
             ? "The watchdog is set up, but usable only after a reboot of this host. actorha watchdog release undoes that."
             : $"The watchdog {device.Path} ({device.Identity}) is set up. actorha watchdog release undoes that.");
         if (device?.SettingAdvice is { } setting) say(setting);
-        if (setup.BootLoaderAdvice is { } advice) say(advice);
+        if (setup.CommandLineAdvice is { } advice) say(advice);
         return device is not null;
     }
 

@@ -93,6 +93,9 @@ public static class NewSiteKeys
             var gain = $"The second link outlasts a restart of the switch, so a failover by watchdog can be {difference} sooner.";
             var outlastsAStalledAgent = WatchdogReader.OutlastsAStalledAgent(fitting, config.Timers);
             if (longerBy < TimeSpan.Zero && outlastsAStalledAgent) yield return Key("feed-for", Section.None, gain);
+            const string IfTheLinkFails = "If the second link fails, the watchdog stays armed, with the longer times of one link.";
+            if (!NewSiteSettings.AllowsOneLink(present))
+                yield return Key("takeover-within", Units.Print(fitting.TakeoverWithin), IfTheLinkFails);
             yield break;
         }
 

@@ -155,7 +155,7 @@ public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Inca
     {
         if (!s.Host(Host).Leaving || Presence.Vms(s, Host).Count > 0) return this;
         // A host that an operator powers off stays off anyway.
-        var staysOff = s.Host(Host).Request?.Operator is null;
+        var staysOff = s.Host(Host) is { Request.Operator: null, IsRebooting: false };
         HostFenced[] newestFirst = [this with { WasShutDown = true, StaysOff = staysOff }, this with { WasShutDown = true }];
         return Array.Find(newestFirst, marked => s.AllRead(marked)) ?? this;
     }
@@ -172,6 +172,7 @@ public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Inca
             Fences = h.Fences + (r.Operator is null && !WasShutDown ? 1 : 0),
             Announced = null,
             Leaving = false,
+            IsRebooting = false,
             SwitchedOff = Proof.ByDevice
                 ? new SwitchedOff(r.Level, r.Operator is not null || StaysOff, 0, index) { WasRunning = Proof.WasRunning && !h.Leaving }
                 : h.SwitchedOff,

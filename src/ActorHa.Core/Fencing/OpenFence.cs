@@ -50,6 +50,10 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
             return Alarm(AlarmKind.NotProtected, $"{ArmingRules.CannotBeFenced(s, host, unarmed)}; its VMs wait for it, {OtherWaysToEnd}");
         // An operator's request does not depend on this member's verdict.
         if (request.Reason.IsByPerson()) return null;
+        if (HasDeadDevices)
+            return Alarm(
+                AlarmKind.NotProtected,
+                $"{host} cannot be fenced by a device: none has answered for a long time; its VMs wait for one, {OtherWaysToEnd}");
         if (request.Reason.IsPolicy()) return WhyStale() ?? WhyUnneeded();
         if (_peer.Verdict == Verdict.AgentSilent && LostHosts.NobodyToTakeOver(s, v, host))
             return Waits(
@@ -120,6 +124,15 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         FencePhase.Challenged => $"{host} did not answer request {request.Number}: {v.Self} powers it off",
         _ => $"{host} is still not proven off: {v.Self} takes over",
     };
+
+    /// <summary>
+    /// Whether all its fence devices had failed long before it fell silent, and still do not answer. A command could give no proof, but
+    /// would keep the host from taking guests for <c>set-lifetime</c> after its return.
+    /// </summary>
+    private bool HasDeadDevices =>
+        !request.EverSwitched
+        && _peer.Power == Power.Unknown
+        && v.HeardOf(_peer) - v.Protections.GetValueOrDefault(host)?.UnansweredSince >= Timers.DamagedAfter;
 
     private bool IsGone => LostHosts.IsGone(s, v, h, _peer);
 

@@ -16,7 +16,7 @@ internal static class PolicyFences
     {
         var isByWatchdog = IsFencedByWatchdog(s, host);
         var refusal = isByWatchdog ? PowerCommands.RefuseRequest(s, v, host) : PowerCommands.RefuseOff(s, v, host);
-        var whyNot = refusal?.Because ?? WhyNoSecondProof(s, host);
+        var whyNot = refusal?.Because ?? WhyNoSecondProof(s, host) ?? WhyItCostsTheMajority(s, v, host);
         if (whyNot is not null) return no.Say(host.Value, $"{host} is not fenced for {need.BringsBack[0]}: {whyNot}");
 
         var rule = reason == FenceReason.Isolation ? "isolation-fence" : "storage-fence";
@@ -38,6 +38,12 @@ internal static class PolicyFences
     /// <summary>Without its second proof, a fence would end the host's guests and bring none back.</summary>
     private static string? WhyNoSecondProof(ClusterState s, MemberName host) =>
         WatchdogRules.NeedsTwo(s, host) && WatchdogProtection.WhyNot(s, host) is { } why ? $"two proofs are required, and {why}" : null;
+
+    /// <summary>Without a majority, the proof could not be recorded, and the host would stay off with its guests.</summary>
+    private static string? WhyItCostsTheMajority(ClusterState s, View v, MemberName host) =>
+        Voters.Spare(s, v, member => member == host || Voters.HasNoEtcd(v, member)) < 0
+            ? "the other members would have no majority without it"
+            : null;
 
     /// <summary>Whether the host has no fence device that may be used, and its watchdog alone is a proof.</summary>
     private static bool IsFencedByWatchdog(ClusterState s, MemberName host)

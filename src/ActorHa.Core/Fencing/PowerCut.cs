@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 
 /// <summary>
 /// A power-off that ActorHa has authorised by itself, and that <see cref="PowerOnPolicy.Restore"/> is to undo. It lasts until the host
-/// has its power back and no command can cut it again, or until an operator takes the decision over.
+/// has its power back and no command can cut it again, until an operator takes the decision over, or until it lapses.
 /// </summary>
 /// <param name="Request">The fence request.</param>
 /// <param name="Found">
@@ -12,7 +12,7 @@ namespace ActorHa.Core;
 /// </param>
 public sealed record PowerCut(Epoch Request, Power Found)
 {
-    /// <summary>If the host was being shut down: the boots of the other hosts that were running then. Otherwise null.</summary>
+    /// <summary>If the host was being shut down for good: the boots of the other hosts that were running then.</summary>
     public ImmutableSortedDictionary<MemberName, Incarnation>? BootsAtShutdown { get; init; }
 
     /// <summary>The last fence level that was tried, see <see cref="FenceRequest.Level"/>. It is set with the proof.</summary>
@@ -54,11 +54,20 @@ public sealed record PowerFound(Epoch Request, MemberName Host, Power Power) : E
         var host = s.Host(Host);
         if (host.Request?.Number != Request) return s;
 
-        var cut = host.OpenCut ?? new(Request, Power) { BootsAtShutdown = host.Leaving ? OtherBoots(s) : null };
+        var isToStayOff = host is { Leaving: true, IsRebooting: false };
+        var cut = host.OpenCut ?? new(Request, Power) { BootsAtShutdown = isToStayOff ? OtherBoots(s) : null };
         return s.With(Host, h => h with { Cut = cut with { Found = Power } });
     }
 
     private ImmutableSortedDictionary<MemberName, Incarnation> OtherBoots(ClusterState s) => s.Config.Hosts.Keys
         .Where(other => other != Host && s.Host(other).IsLiving)
         .ToImmutableSortedDictionary(other => other, other => s.Host(other).Joined);
+}
+
+/// <summary>No device has ever answered for a host's power-off, and its commands have long expired. The host is not powered on.</summary>
+[Since("0.8.0")]
+public sealed record PowerCutLapsed(MemberName Host) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => s.With(Host, h => h with { Cut = null });
 }

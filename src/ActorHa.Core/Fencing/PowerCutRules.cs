@@ -3,6 +3,9 @@ namespace ActorHa.Core;
 /// <summary>Records what a fence device has shown before ActorHa cut a host's power, so that any member can give that power back.</summary>
 internal static class PowerCutRules
 {
+    /// <summary>Power that may never have been cut is owed for this long after the commands have expired.</summary>
+    private static readonly TimeSpan LapsesAfter = TimeSpan.FromMinutes(5);
+
     /// <summary>Whether the policy undoes a power-off that has this reason.</summary>
     public static bool IsToBeUndone(ClusterState s, FenceReason reason) =>
         s.Config.Policies.PowerOnAfterFence == PowerOnPolicy.Restore && !reason.IsByPerson();
@@ -35,6 +38,26 @@ internal static class PowerCutRules
                 ? $"the fence device has shown {host} with power, so it gets that back after its fence"
                 : $"the fence device has shown {host} without power before its fence, so it stays off";
             return Decision.Record("power-found", because, new PowerFound(cut.Request, host, found));
+        }
+        return null;
+    }
+
+    /// <summary>
+    /// The rule: stops owing power for commands that nobody has answered. When the device is back much later, a person may have switched
+    /// the host off to work on it.
+    /// </summary>
+    public static Decision? Lapse(ClusterState s, View v, Refusals no)
+    {
+        if (!v.IsHost) return null;
+        foreach (var (host, h) in s.Derived.Others(v.Self))
+        {
+            if (h is not { Cut.Found: Power.Unknown, IsClosed: false, SwitchedOff: null, PowerOn: null }) continue;
+
+            // Every command was authorised before the request ended.
+            var sinceExpiry = v.SinceLearned(v.RequestEnded.GetValueOrDefault(host)) - s.Config.Timers.SetLifetime;
+            var lapsed = new PowerCutLapsed(host);
+            if (sinceExpiry > LapsesAfter && s.AllRead(lapsed))
+                return Decision.Record("power-lapsed", $"no fence device has answered for {host}, so it will not be powered on", lapsed);
         }
         return null;
     }

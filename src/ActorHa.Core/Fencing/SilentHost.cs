@@ -7,6 +7,9 @@ namespace ActorHa.Core;
 /// </summary>
 internal readonly struct SilentHost(ClusterState s, View v, MemberName host, HostState h, PeerView peer)
 {
+    /// <summary>A server's firmware can take minutes after a power failure, and a cut makes it begin again.</summary>
+    private static readonly TimeSpan SlowBoot = TimeSpan.FromMinutes(5);
+
     private readonly Timers _timers = s.Config.Timers;
     private readonly bool _readsOff = peer.Verdict == Verdict.PoweredOff;
     private readonly string _seems = LostHosts.Say(peer.Verdict);
@@ -64,11 +67,12 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
             if (peer.Verdict == Verdict.AgentSilent && v.SinceLearned(refuted) < _timers.SuspectAfter)
                 return Waits($"{host} is running without its agent, and {v.Self}'s last fence request was just withdrawn");
         }
-        // It may still be booting.
-        if (!peer.EverHeard && v.Now - v.Started < _timers.StartupGrace)
+        // It may still be booting. A witness that has just started cannot tell whether the hosts went down together.
+        var graceAfterStart = v.IsHost ? _timers.StartupGrace : BootGrace;
+        if (!peer.EverHeard && v.Now - v.Started < graceAfterStart)
             return Waits(
                 $"{v.Self} has not heard {host} since it could first read the journal: "
-                + $"it may be booting, and has {_timers.StartupGrace.TotalSeconds:0} s from then");
+                + $"it may be booting, and has {graceAfterStart.TotalSeconds:0} s from then");
         // A restarting switch brings its ports up at different times (decision 0037).
         if (v.CutOffUntil > Lived && v.Now - v.CutOffUntil < _timers.PortGrace)
             return Waits(
@@ -83,9 +87,16 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
         if (WentDownTogether)
             return Waits(
                 $"{host} was last heard before any host that could take its VMs came up: "
-                + $"it may be booting, too, and has {_timers.StartupGrace.TotalSeconds:0} s from then");
+                + $"it may be booting, too, and has {BootGrace.TotalSeconds:0} s from then");
         return null;
     }
+
+    /// <summary>
+    /// The time that it gets to boot after a power failure. That is longer if its device shows that it is on. A witness does not read the
+    /// power, and leaves the earlier request to a host.
+    /// </summary>
+    private TimeSpan BootGrace =>
+        (peer.Power == Power.On || !v.IsHost) && SlowBoot > _timers.StartupGrace ? SlowBoot : _timers.StartupGrace;
 
     /// <summary>When its agent was last known to be running.</summary>
     private Instant Heard => v.HeardOf(peer);
@@ -114,7 +125,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
                 if (other == host || !state.IsFit) continue;
                 if (other != v.Self && v.Peer(other).Verdict != Verdict.Alive) continue;
                 var came = other == v.Self ? v.CameUp : v.Peer(other).BootLearnedAt;
-                if (!(came > Lived) || v.Now - came > _timers.StartupGrace) return false;
+                if (!(came > Lived) || v.Now - came > BootGrace) return false;
             }
             return true;
         }

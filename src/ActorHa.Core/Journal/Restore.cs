@@ -30,6 +30,7 @@ public sealed record JournalRestored(string Operator) : Event
             OpenSwitches = [index],
             Announced = null,
             Leaving = false,
+            IsRebooting = false,
             Refuted = s.Host(h).Refuted.Clear(),
             Watchdog = null,
             PowerOn = null,

@@ -55,6 +55,8 @@ public sealed class LinkMonitor
         var (routes, without) = (View.Routes, View.WithoutGuestLink);
         foreach (var peer in _tracks.GroupBy(track => track.Peer))
         {
+            var isPeerHeard = peer.Any(track => track.IsHeard);
+            foreach (var track in peer) hasChanged |= track.Failure.Look(now, track.IsHeard ? track.Since : null, isPeerHeard);
             if (Route([.. peer], routes.GetValueOrDefault(peer.Key), now) is { } link) routes = routes.SetItem(peer.Key, link);
             if (!peer.Any(track => track.Says(BeatHealth.GuestLinkLost))) without = without.Remove(peer.Key);
             else if (!without.ContainsKey(peer.Key)) without = without.Add(peer.Key, now);
@@ -65,7 +67,7 @@ public sealed class LinkMonitor
         if (!hasChanged && routes == View.Routes && without == View.WithoutGuestLink) return false;
         View = new()
         {
-            Paths = [.. _tracks.Select(track => new LinkPath(track.Link, track.Peer, track.IsHeard, track.Since))],
+            Paths = [.. _tracks.Select(track => track.Path)],
             Routes = routes,
             WithoutGuestLink = without,
             CutOffUntil = EndsOfOutages(now),
@@ -127,6 +129,10 @@ public sealed class LinkMonitor
         public bool IsHeard { get; private set; } = true;
 
         public Instant Since { get; private set; } = begun;
+
+        public PathFailure Failure { get; } = new();
+
+        public LinkPath Path => new(link, peer, IsHeard, Since) { HasFailed = Failure.HasFailed };
 
         public Instant? WorksSince { get; set; }
 

@@ -63,8 +63,12 @@ public static class LinkRules
     internal static Decision? Warn(ClusterState s, View v, Refusals no)
     {
         foreach (var (link, peer, isHeard, since) in v.Links.Paths)
-            if (!isHeard && v.Now - since > s.Config.Timers.SuspectAfter && v.Peer(peer).IsHeard)
-                no.Alarm(AlarmKind.LinkBroken, peer.Value, $"{peer} is alive, but {v.Self} does not hear it on the link {link}");
+        {
+            if (isHeard || v.Now - since <= s.Config.Timers.SuspectAfter || !v.Peer(peer).IsHeard) continue;
+            var silence = $"{peer} is alive, but {v.Self} does not hear it on the link {link}";
+            var cost = link == LinkConfig.Main ? null : WatchdogTerms.CostOfSilentLinks(s, v);
+            no.Alarm(AlarmKind.LinkBroken, peer.Value, cost is null ? silence : $"{silence}: {cost}");
+        }
         foreach (var (host, h) in s.Derived.Configured)
         {
             // Only the normal mode records an isolation, but guests are out of reach in any mode.

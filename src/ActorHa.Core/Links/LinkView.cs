@@ -8,7 +8,11 @@ namespace ActorHa.Core;
 /// <param name="Peer">The peer.</param>
 /// <param name="IsHeard">Its heartbeats arrive on this link.</param>
 /// <param name="Since">Since when that is so, or not.</param>
-public sealed record LinkPath(string Link, MemberName Peer, bool IsHeard, Instant Since);
+public sealed record LinkPath(string Link, MemberName Peer, bool IsHeard, Instant Since)
+{
+    /// <summary>See <see cref="PathFailure"/>.</summary>
+    public bool HasFailed { get; init; }
+}
 
 /// <summary>What a member sees of the links. With only the main link there is nothing.</summary>
 public sealed record LinkView

@@ -11,6 +11,7 @@ internal sealed class LocalReports
     public View Apply(QuorumMessage message, ClusterState s, View v, Instant now) => message switch
     {
         LinksReported report => v with { Links = report.Links },
+        VotersProbed report => SilentVoters.Learn(v, report, now),
         FenceProgressReported report => v with { Fencers = v.Fencers.SetItem(report.Host, report.Report) },
         ProtectionReported report when v.MayFence(s) => WithProtection(v, report.Host, report.Protection),
         FalseOffReported report => v with { FalseOffs = v.FalseOffs.SetItem(report.Host, report.Finding) },
@@ -32,8 +33,14 @@ internal sealed class LocalReports
 
     private static View WithProtection(View v, MemberName host, Protection check)
     {
-        var readyAt = check.Ready ? check.At : v.Protections.GetValueOrDefault(host)?.ReadyAt;
-        return v with { Protections = v.Protections.SetItem(host, check with { ReadyAt = readyAt }) };
+        var before = v.Protections.GetValueOrDefault(host);
+        var isAnswered = check.Ready || !check.Readings.IsEmpty;
+        var followed = check with
+        {
+            ReadyAt = check.Ready ? check.At : before?.ReadyAt,
+            UnansweredSince = isAnswered ? null : before?.UnansweredSince ?? check.At,
+        };
+        return v with { Protections = v.Protections.SetItem(host, followed) };
     }
 
     private View WithDescriptions(View v, ImmutableArray<VmDescription> descriptions)

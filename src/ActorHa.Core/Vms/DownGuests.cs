@@ -106,8 +106,13 @@ public static class DownGuests
     private static bool SeemsWithoutPower(ClusterState s, View v, MemberName host) =>
         v.IsHost && v.Peer(host).EverHeard && !IsBooting(s, v, host);
 
-    private static bool HasEachLevelHadItsTime(ClusterState s, View v, MemberName host) =>
-        s.Host(host).Request is { } request && v.SinceLearned(request.Index) >= MinAge * s.Config.Hosts[host].Fencing.Length;
+    /// <summary>A member that has just heard nobody listens for <c>suspect-after</c> before its first command.</summary>
+    private static bool HasEachLevelHadItsTime(ClusterState s, View v, MemberName host)
+    {
+        var time = MinAge * s.Config.Hosts[host].Fencing.Length;
+        var isListening = v.Now - v.HearsSince < s.Config.Timers.SuspectAfter + time;
+        return s.Host(host).Request is { } request && v.SinceLearned(request.Index) >= time && !isListening;
+    }
 
     /// <summary>Whether a refusal is the alarm of a guest that needs a person, although its host is not lost.</summary>
     private static bool KeepsDown(ClusterState s, View v, Refusal refusal, bool mayGetAHost)

@@ -57,10 +57,10 @@ internal static class StrayRules
             }
             if (OperationRules.IsToAdopt(s, found) || MigrationRules.IsPartOfOne(s, v, found)) continue;
             if (SearchRules.MayKeep(s, v, found)) continue;
-            if (state.Search is null && IsStartingUp(s, v, state) && OnlyCopy.MayBe(s, v, found))
+            if (state.Search is null && OnlyCopy.MayBe(s, v, found))
                 return Decision.Record(
                     "search",
-                    $"{vm} runs on {v.Self}, which is starting up: the hosts search for other copies",
+                    $"{vm} runs on {v.Self}, and may be the only copy: the hosts search for other copies",
                     new VmSearchBegan(vm, AfterMaintenance: false));
 
             var isExpected = state.Operation is { IsEnding: true } ending && ending.Involves(s, v.Self);
@@ -77,11 +77,4 @@ internal static class StrayRules
 
     /// <summary>Permission to run: owned by this boot of this host, under this epoch.</summary>
     private static bool MayRun(VmState state, VmObservation seen, bool owned) => owned && seen.Epoch == state.Epoch;
-
-    /// <summary>Whether this host is not admitted yet, or has not reported on the VM in this boot.</summary>
-    private static bool IsStartingUp(ClusterState s, View v, VmState state)
-    {
-        var me = s.Host(v.Self);
-        return me.Admitted != me.Joined || me.Reported < state.Added;
-    }
 }

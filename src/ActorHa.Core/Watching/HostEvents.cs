@@ -44,6 +44,7 @@ public sealed record HostAdmitted(MemberName Host, Incarnation Incarnation) : Ev
             OpenSwitches = [],
             Cut = null,
             Leaving = false,
+            IsRebooting = false,
             Drill = h.Drill is { Joined: > 0 } d ? d with { Admitted = index } : h.Drill,
         });
 }
@@ -61,7 +62,7 @@ public sealed record AgentStarted(MemberName Member, AgentRun Run, string Versio
         // Only the previous process missed those heartbeats. Otherwise this one could never fence a host that it has not heard.
         foreach (var (host, h) in s.Hosts)
             if (h.Refuted.ContainsKey(Member)) next = next.With(host, o => o with { Refuted = o.Refuted.Remove(Member) });
-        return next.Hosts.ContainsKey(Member) ? next.With(Member, h => h with { Announced = null, Leaving = false }) : next;
+        return next.Hosts.ContainsKey(Member) ? next.With(Member, h => h with { Announced = null, Leaving = false, IsRebooting = false }) : next;
     }
 }
 
@@ -77,10 +78,21 @@ public sealed record AgentStopAnnounced(MemberName Member, TimeSpan Within) : Ev
 /// <summary>The host is being shut down in an orderly way: its VMs leave it, it gets none (CASES.md, 8).</summary>
 public sealed record HostLeaving(MemberName Host, Incarnation Incarnation) : Event
 {
+    /// <summary>See <see cref="HostState.IsRebooting"/>.</summary>
+    [Since("0.8.0")]
+    public bool IsReboot { get; init; }
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).Joined != Incarnation
         ? s
-        : s.With(Host, h => h with { Leaving = true, Cut = h.OpenCut });
+        : s.With(Host, h => h with { Leaving = true, IsRebooting = IsReboot, Cut = h.OpenCut });
+
+    /// <summary>A reboot is recorded as a shutdown while a member is older than 0.8.0.</summary>
+    internal static HostLeaving Of(ClusterState s, MemberName host, bool isReboot)
+    {
+        var leaving = new HostLeaving(host, s.Host(host).Joined) { IsReboot = isReboot };
+        return s.AllRead(leaving) ? leaving : leaving with { IsReboot = false };
+    }
 }
 
 /// <summary>The host was healthy for a whole window, or an operator released it: its fence count is reset.</summary>

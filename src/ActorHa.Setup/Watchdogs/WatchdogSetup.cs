@@ -38,11 +38,15 @@ public sealed class WatchdogSetup(LocalMachine host)
     /// <summary>Whether <see cref="Apply"/> has been run, and has had its effect.</summary>
     public bool IsReady => OurDriver is { } driver && !Proxmox.StartsAtBoot && !Proxmox.IsRunning && Ready(driver) is not null;
 
-    /// <summary>What a person must do because the kernel's command line cannot be set; null = nothing.</summary>
-    public string? BootLoaderAdvice => StopsAtReboot && !Boot.KnowsBootLoader
-        ? $"This host's boot loader is not known: add {WatchdogBootFiles.Parameter} to the kernel's command line yourself, "
-            + "or a host that hangs in a reboot is not reset."
-        : null;
+    /// <summary>What a person must do until the kernel's command line has our parameter; null = nothing.</summary>
+    public string? CommandLineAdvice => (StopsAtReboot, Boot.KnowsBootLoader) switch
+    {
+        (false, _) => null,
+        (true, true) => "The kernel's command line changes at the next boot. The reset in the watchdog's drill is enough for that. "
+            + "If the watchdog was drilled before a reinstallation, reboot this host.",
+        (true, false) => $"This host's boot loader is not known: add {WatchdogBootFiles.Parameter} to the kernel's command line yourself, "
+            + "or a host that hangs in a reboot is not reset.",
+    };
 
     private IReadOnlyList<KernelWatchdog> Devices => KernelWatchdog.All(host);
 

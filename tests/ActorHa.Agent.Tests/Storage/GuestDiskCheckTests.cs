@@ -52,6 +52,19 @@ public sealed class GuestDiskCheckTests
     }
 
     [Theory]
+    [InlineData(UnsentWritesPolicy.Keep, true, 1)]
+    [InlineData(UnsentWritesPolicy.Keep, false, 0)]
+    [InlineData(UnsentWritesPolicy.KeepIfRoom, true, 0)]
+    public void Doctor_names_a_pool_without_room_only_if_replication_would_wait(UnsentWritesPolicy policy, bool isFull, int findings)
+    {
+        var s = Site((A, Billing), (B, Billing));
+        s = s with { Config = s.Config with { Policies = s.Config.Policies with { UnsentWrites = policy } } };
+        var view = new View { Self = B, Run = new("run") };
+        view = view with { Storage = view.Storage.Add(new("mail"), new() { Replication = new() { LacksRoomForCopy = isFull } }) };
+        Assert.Equal(findings, DiskWarnings.OfRoomForCopies(s, view).Count());
+    }
+
+    [Theory]
     [InlineData("rainbowdash", null)]
     [InlineData("pve3", "mail")]
     public void Doctor_names_a_managed_guest_on_a_node_that_is_no_host(string node, string? guest)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorHa.Agent.Watching;
 using ActorHa.Core;
 using ActorHa.Ports;
@@ -13,51 +14,40 @@ public sealed class EtcdHealthMonitorTests
 
     private sealed class Probe : IPeerProbe
     {
-        private int _asked;
-
         public MemberName? Away { get; set; }
 
-        public int Asked => Volatile.Read(ref _asked);
-
-        public Task<bool> AnswersAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel)
-        {
-            Interlocked.Increment(ref _asked);
-            return Task.FromResult(peer != Away);
-        }
+        public Task<bool> AnswersAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel) => Task.FromResult(peer != Away);
     }
 
     [Fact]
-    public async Task A_voter_that_is_silent_for_half_a_minute_is_reported_until_it_answers()
+    public async Task A_silent_voter_is_reported_in_each_round_until_it_answers()
     {
-        var (time, probe) = (new FakeTimeProvider(), new Probe { Away = W });
-        var sight = new EtcdHealthMonitor(probe, [A, W], time);
+        var (time, probe, rounds) = (new FakeTimeProvider(), new Probe { Away = W }, new ConcurrentQueue<VotersProbed>());
+        var monitor = new EtcdHealthMonitor(probe, [A, W], rounds.Enqueue, time);
         using var stop = new CancellationTokenSource();
-        var running = sight.RunAsync(stop.Token);
-        async Task Pass(int times)
+        var running = monitor.RunAsync(stop.Token);
+
+        await PassAsync(2);
+        Assert.Equal(W, Assert.Single(rounds.Last().Unanswered));
+        Assert.Empty(monitor.Unreached);
+        await PassAsync(1);
+        Assert.Equal([W], monitor.Unreached);
+
+        probe.Away = null;
+        await PassAsync(1);
+        Assert.Empty(rounds.Last().Unanswered);
+        Assert.Empty(monitor.Unreached);
+        await stop.CancelAsync();
+        await running;
+
+        async Task PassAsync(int times)
         {
             for (var i = 0; i < times; i++)
             {
-                var before = probe.Asked;
+                var before = rounds.Count;
                 time.Advance(TimeSpan.FromSeconds(5));
-                await Eventually.True(() => probe.Asked == before + 2, "both are asked every 5 s");
+                await Eventually.True(() => rounds.Count > before, "both are asked every 5 s");
             }
         }
-        await Pass(2);
-        Assert.Empty(sight.Unreached);
-        await Pass(1);
-        Assert.Equal([W], sight.Unreached);
-        await Pass(3);
-        Assert.Empty(sight.Silent);
-        await Pass(1);
-        Assert.Equal([(W, TimeSpan.FromSeconds(35))], sight.Silent);
-        var view = new View { Self = A, Run = new AgentRun("run") };
-        Assert.Equal("the etcd member of witness has not responded to this member for 35 s", Assert.Single(sight.Alarms(view)).Because);
-        var gone = view.Peers.Add(W, PeerView.Unheard with { Verdict = Verdict.Silent });
-        Assert.Empty(sight.Alarms(view with { Peers = gone }));
-        probe.Away = null;
-        await Pass(1);
-        await Eventually.True(() => !sight.Silent.Any(), "it has answered");
-        await stop.CancelAsync();
-        await running;
     }
 }

@@ -220,6 +220,7 @@ public sealed class DoctorTests : IDisposable
         var config = ClusterConfigReader.Parse(applied.Text).Whole();
         Assert.Equal(feedFor, config.Hosts[new("applejack")].Watchdog!.FeedFor?.TotalSeconds);
         Assert.Empty(NewSiteKeys.MissingIn(config));
+        Assert.True(!hasSecondLink || Core.NewSiteSettings.AllowsOneLink(config.Hosts[new("applejack")].Watchdog!));
         Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "config", "set", "hosts.rainbowdash.watchdog.feed-for=20s")).Code);
     }
 

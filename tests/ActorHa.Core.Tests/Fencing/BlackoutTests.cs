@@ -18,10 +18,20 @@ public sealed class BlackoutTests
     public void A_member_that_came_up_after_the_host_was_last_heard_waits_for_the_startup_grace()
     {
         Up(30).Sees(A, Verdict.Silent, 40).Decides().ThenNothing(Booting, alarm: false);
-        SeenUp(30).Sees(A, Verdict.Silent, 40).Decides().ThenNothing(Booting, alarm: false);
         Up(59.9).Sees(A, Verdict.Silent, 90).Decides().ThenNothing(Booting);
         Up(60.1).Sees(A, Verdict.Silent, 90).Decides().ThenRecords<FenceRequested>();
-        SeenUp(60.1).Sees(A, Verdict.Silent, 90).Decides().ThenRecords<FenceRequested>();
+    }
+
+    [Fact]
+    public void A_host_whose_device_shows_on_gets_five_minutes_and_so_does_any_from_the_witness()
+    {
+        IsOn(Up(299)).Decides().ThenNothing("has 300 s from then", alarm: false);
+        IsOn(Up(301)).Decides().ThenRecords<FenceRequested>();
+        SeenUp(299).Sees(A, Verdict.Silent, 400).Decides().ThenNothing("has 300 s from then", alarm: false);
+        SeenUp(301).Sees(A, Verdict.Silent, 400).Decides().ThenRecords<FenceRequested>();
+
+        static Case IsOn(Case c) =>
+            c.Sees(A, Verdict.Silent, 400).Sees(v => v with { Peers = v.Peers.SetItem(A, v.Peer(A) with { Power = Power.On }) });
     }
 
     [Fact]

@@ -233,10 +233,10 @@ public sealed partial class WatchdogRuleTests
         var twice = WithDogs().And(new WatchdogArmed(A, I(1), Sec(20), Sec(6), "") { OtherHosts = [B] }).As(A)
             .Sees(v => v with { Watchdog = Live with { Timeout = Sec(20), Set = Sec(10), StopsAtReboot = true } });
         twice.Decides().ThenSays("its VMs fail over after 67 s, later than takeover-within = 60 s", alarm: true)
-            .ThenSays("watchdog.stop_on_reboot=0", alarm: true);
+            .ThenSays("reboot it if its watchdog has just been set up", alarm: true);
         WithDogs().And(Arms(A)).As(A).Sees(v => v with { Watchdog = Live }).Decides()
             .ThenSaysNo("takeover-within")
-            .ThenSaysNo("stop_on_reboot");
+            .ThenSaysNo("during a reboot");
     }
 
     [Fact]

@@ -73,6 +73,32 @@ public sealed class LinkMonitorTests
         Assert.False(IsInGrace(W));
     }
 
+    [Fact]
+    public void A_link_fails_after_a_minute_in_all_and_is_repaired_after_ten_without_a_break()
+    {
+        Beats(40, Main);
+        Beats(300, Main, Second);
+        Assert.False(HasSecondFailed);
+        Beats(25, Main);
+        Assert.True(HasSecondFailed);
+
+        Beats(595, Main, Second);
+        Assert.True(HasSecondFailed);
+        Beats(10, Main, Second);
+        Assert.False(HasSecondFailed);
+    }
+
+    [Fact]
+    public void A_peer_that_is_silent_on_all_links_makes_none_fail()
+    {
+        Beats(4, Main, Second);
+        Beats(300);
+        Beats(1, Main);
+        Assert.False(HasSecondFailed);
+    }
+
+    private bool HasSecondFailed => _monitor.View.Paths.Single(path => path.Link == Second).HasFailed;
+
     private string? Beats(double seconds, params string[] links)
     {
         for (var i = 0; i < Math.Round(seconds * 10); i++)

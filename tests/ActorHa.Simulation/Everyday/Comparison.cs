@@ -32,6 +32,9 @@ public enum HarmKind
 
     /// <summary>A person is called although waiting helps, or is advised to recover a cluster that is running.</summary>
     WrongAdvice,
+
+    /// <summary>No alarm has told of a lasting fault.</summary>
+    Unannounced,
 }
 
 /// <summary>One worse result.</summary>
@@ -79,6 +82,8 @@ public sealed record Comparison(EverydaySite Site, EverydayEvent Event, Outcome 
             where host.Item.IsOff && !Plain.Hosts[host.Index].IsOff
             select new Harm(HarmKind.HostOff, host.Index, null, $"{host.Item.Name} stays off");
         if (Protected.WrongAdvice is { } advice) ofSite = ofSite.Append(new(HarmKind.WrongAdvice, 0, null, advice));
+        if (Event.Damage is { Alarm: not null } damage && !Protected.WasDamageAnnounced)
+            ofSite = ofSite.Append(new(HarmKind.Unannounced, 0, null, $"no alarm has told of {damage.Name}"));
         return ofSite.Concat(EverydaySite.Guests.SelectMany((guest, i) => HarmsOf(guest, Protected.Guests[i], Plain.Guests[i])));
     }
 

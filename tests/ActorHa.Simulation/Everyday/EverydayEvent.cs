@@ -9,6 +9,9 @@ namespace ActorHa.Simulation.Everyday;
 /// <param name="Play">Begins it.</param>
 public sealed record EverydayEvent(string Group, string Name, Action<SiteControls> Play)
 {
+    /// <summary>Two rows that the table of damaged sites shows too.</summary>
+    public const string Hang = "a host hangs", PulledCord = "a cord is pulled";
+
     /// <summary>The row of the events in which only etcd has a fault.</summary>
     private const string EtcdTrouble = "etcd is slow or down on both hosts";
 
@@ -42,7 +45,13 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     /// <summary>The only prices that it may pay. Any other worse result fails the table.</summary>
     public Prices MayPay { get; init; }
 
-    /// <summary>All events that can happen to this site.</summary>
+    /// <summary>Whether it happens while another part of the site is away.</summary>
+    public bool HasSecondFault { get; init; }
+
+    /// <summary>The lasting fault that comes before it, if any.</summary>
+    public Damage? Damage { get; init; }
+
+    /// <summary>All events that can happen to this site while it is sound.</summary>
     public static IEnumerable<EverydayEvent> On(EverydaySite site) =>
     [
         .. Interruptions(site, Members, isLongToo: true),
@@ -52,6 +61,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
         .. Hosts.SelectMany(host => UpsShutdowns(site, host)),
         .. Hosts.SelectMany(PlannedWork),
         .. Hosts.SelectMany(host => Failures(site, host)),
+        .. site.IsDeviceVariant ? [] : Hosts.SelectMany(SharedDips),
         .. site.IsDeviceVariant ? [] : Members.SelectMany(member => WhileAway(site, member)),
         .. LineOutages(site),
     ];
@@ -235,6 +245,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
         {
             FirstToShutDown = first,
             MayPay = Prices.OffUntilTheOthersBoot,
+            HasSecondFault = true,
         };
     }
 
@@ -253,9 +264,9 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     {
         const string Dips = "has a dip in its supply";
         yield return Failure("a host crashes and reboots", "crashes and reboots", controls => controls.Crash(host));
-        yield return Failure("a host hangs", "hangs", controls => controls.Machine(host).Freeze(kernelLives: false));
+        yield return Failure(Hang, "hangs", controls => controls.Machine(host).Freeze(kernelLives: false));
         foreach (var seconds in (int[])[30, 600])
-            yield return WithoutSupply("a cord is pulled", "loses its cord", seconds) with { StartsWithin = site.HasReplicas ? 35 : null };
+            yield return WithoutSupply(PulledCord, "loses its cord", seconds) with { StartsWithin = site.HasReplicas ? 35 : null };
         foreach (var seconds in (int[])[1, 5]) yield return WithoutSupply("one host's supply dips for up to 5 s", Dips, seconds);
         if (site.HasReplicas)
         {
@@ -277,7 +288,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
             controls.World.Corosync.IsQDeviceDead = true;
             controls.Crash(host);
         });
-        yield return withoutVote with { MayPay = Prices.Fence | Prices.Loss | Prices.StaysOff };
+        yield return withoutVote with { MayPay = Prices.Fence | Prices.Loss | Prices.StaysOff, HasSecondFault = true };
 
         EverydayEvent WithoutSupply(string group, string what, int seconds) =>
             Failure(group, $"{what} for {seconds} s", controls => PullCord(controls, host, seconds)) with
@@ -298,7 +309,28 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
             {
                 controls.TakeAway(away, 200);
                 controls.After(60, () => brief.Play(controls));
-            });
+            })
+        {
+            HasSecondFault = true,
+        };
+
+    /// <summary>The other host cannot tell these from being cut off itself.</summary>
+    private static IEnumerable<EverydayEvent> SharedDips(int host)
+    {
+        yield return WithHost("the switch", controls => Array.ForEach(Members, port => controls.DropLink(port, seconds: 50)));
+        yield return WithHost("the witness", controls => PullCord(controls, Witness, seconds: 1));
+
+        EverydayEvent WithHost(string other, Action<SiteControls> dip) =>
+            new($"{other} and one host share a dip", $"{other} and {NameOf(host)} lose their power for 1 s", controls =>
+            {
+                dip(controls);
+                PullCord(controls, host, seconds: 1);
+            })
+            {
+                MayPay = Prices.Fence | Prices.Reset | Prices.Majority,
+                HasSecondFault = true,
+            };
+    }
 
     private static void CrashAgent(SiteControls controls, int member, int seconds)
     {
@@ -309,7 +341,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     private static void Reboot(SiteControls controls, int member, int seconds)
     {
         controls.Machine(member).BootTime = TimeSpan.FromSeconds(seconds);
-        controls.ShutDown(member, controls.Machine(member).PowerOn);
+        controls.ShutDown(member, controls.Machine(member).PowerOn, isReboot: true);
     }
 
     private static void PullCord(SiteControls controls, int host, int seconds) =>

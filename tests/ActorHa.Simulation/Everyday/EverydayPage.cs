@@ -25,12 +25,17 @@ internal static class EverydayPage
 
     private static IEnumerable<string> Lines(List<Comparison> results)
     {
-        var events = results.GroupBy(result => result.Event.Group).Select(group =>
+        var events = results.Where(result => result.Event.Damage is null).GroupBy(result => result.Event.Group).Select(group =>
             EverydaySite.All.Select(site => Cell([.. group.Where(result => result.Site == site)])).Prepend(group.Key));
+        var referenceSites = EverydaySite.All.Where(site => site.IsReference).ToList();
+        var damages = Damage.All.Select(damage => referenceSites
+            .Select(site => DamageCell(results.FindAll(result => result.Site == site && result.Event.Damage == damage)))
+            .Prepend(damage.Name));
         return
         [
             .. Table("The sites", ["site", "what it has"], EverydaySite.All.Select(site => new[] { site.Name, site.Description })),
             .. Table("What happens", ["event", .. EverydaySite.All.Select(site => site.Name)], events),
+            .. Table("After a fault that nobody has repaired", ["what is lost", .. referenceSites.Select(site => site.Name)], damages),
             .. Table("The prices", ["name", "what is worse, and why"], Price.All.Select(price => new[] { price.Name, price.Reason })),
         ];
     }
@@ -46,6 +51,15 @@ internal static class EverydayPage
         if (cases.Count == 0) return "–";
         List<string> words = [.. Gain(cases), .. PricesOf(cases).Select(price => $"*{price.Name}*")];
         return words.Count == 0 ? "same" : string.Join(", ", words);
+    }
+
+    private static string DamageCell(List<Comparison> cases)
+    {
+        if (cases.Count == 0) return "–";
+        var prices = string.Join(", ", PricesOf(cases).Select(price => $"*{price.Name}*"));
+        return $"hang: {GainIn(EverydayEvent.Hang)}; cord: {GainIn(EverydayEvent.PulledCord)}; {prices}";
+
+        string GainIn(string group) => Gain(cases.FindAll(result => result.Event.Group == group)).Single();
     }
 
     private static IEnumerable<string> Gain(List<Comparison> cases)

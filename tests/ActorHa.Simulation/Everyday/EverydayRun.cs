@@ -39,7 +39,7 @@ internal sealed class EverydayRun
     private bool IsQuiet =>
         _outcome.Guests.All(guest => !guest.NeedsPerson)
         && !EverydaySite.Guests.Any(IsUnreplicated)
-        && _world.Members.All(member => member.Mind is not null)
+        && _world.Members.All(member => member.Mind is not null || member is { IsHost: false, Machine.Powered: false })
         && _world.Hosts.All(host => !_world.Journal.State.Host(host.Name).IsClosed);
 
     public Outcome PlayProtected(EverydayEvent happening)
@@ -68,14 +68,18 @@ internal sealed class EverydayRun
         _site.Protect(_world);
         Begin(happening);
         while (_outcome.Seconds < from) Advance();
-        if (AdviceCheck.LooksLikeAPulledCord(_site, _world.Hosts[guest.Home])) return false;
+        var asItWorks = happening.Damage?.WithoutThePart(_site) ?? _site;
+        if (AdviceCheck.LooksLikeAPulledCord(asItWorks, _world.Hosts[guest.Home])) return false;
         _controls.IsAbandoned = true;
         var outcome = _outcome.Guests[EverydaySite.Guests.IndexOf(guest)];
         while (outcome.NeedsPerson && _outcome.Seconds < from + within) Advance();
         return !outcome.NeedsPerson;
     }
 
-    /// <summary>The same site without agents. Each guest starts as soon as its own host has booted and has the storage.</summary>
+    /// <summary>
+    /// The same site without agents. Each guest starts as soon as its own host has booted and has the storage. With a
+    /// dead QDevice, Proxmox VE also needs the other host.
+    /// </summary>
     public Outcome PlayPlain(EverydayEvent happening, double seconds)
     {
         foreach (var member in _world.Members)
@@ -101,7 +105,8 @@ internal sealed class EverydayRun
         foreach (var guest in EverydaySite.Guests)
         {
             var host = _world.Hosts[guest.Home];
-            var canStart = IsUp(host) && host.Machine is { StorageMissing: false, StorageStalls: false };
+            var lacksVotes = _world.Corosync.IsQDeviceDead && !_world.Hosts.All(IsUp);
+            var canStart = IsUp(host) && !lacksVotes && host.Machine is { StorageMissing: false, StorageStalls: false };
             if (canStart && host.Hypervisor.ProcessOf(guest.Name) is null) host.Machine.SpawnByRight(guest.Name);
         }
     }
@@ -165,16 +170,14 @@ internal sealed class EverydayRun
 
     private void Watch(SimMember host, HostOutcome outcome)
     {
-        var other = _world.Hosts[1 - host.Number];
-        var witness = _world.Members[SiteControls.Witness];
-        if (Reaches(host, other) || Reaches(host, witness)) return;
-        if (host.Machine.Booted) outcome.WithoutMajority += Step;
+        var votes = _world.Members.Count(member => _controls.HasEtcd(member) && (member == host || Reaches(host, member)));
+        if (votes < 2 && host.Machine.Booted) outcome.WithoutMajority += Step;
     }
 
     private bool Reaches(SimMember host, SimMember other)
     {
         if (!IsUp(host) || !IsUp(other)) return false;
-        var hasDirectCable = _site.HasSecondLink && other.IsHost;
+        var hasDirectCable = _controls.HasDirectCable && other.IsHost;
         return hasDirectCable || (_controls.HasLink(host) && _controls.HasLink(other));
     }
 
@@ -195,6 +198,7 @@ internal sealed class EverydayRun
 
     private Outcome Finish()
     {
+        _outcome.WasDamageAnnounced = _controls.WasDamageAnnounced;
         foreach (var (guest, outcome) in EverydaySite.Guests.Zip(_outcome.Guests))
         {
             // A run does not wait for a guest's boot.

@@ -77,6 +77,9 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
         },
     ];
 
+    /// <summary>Whether it is one of the three reference sites.</summary>
+    public bool IsReference => All[..3].Contains(this);
+
     /// <summary>Whether the hosts have drilled watchdogs. On NFS they then have <c>nfs-command</c> too, as the manual asks.</summary>
     public bool HasWatchdogs { get; init; }
 

@@ -40,7 +40,7 @@ internal static class EverydayTable
         List<(EverydaySite, EverydayEvent)> cases =
         [
             .. from site in EverydaySite.All
-               from happening in EverydayEvent.On(site)
+               from happening in EverydayEvent.On(site).Concat(Damage.All.SelectMany(damage => damage.EventsOn(site)))
                where parts.All($"{site.Name}: {happening.Name}".Contains)
                select (site, happening),
         ];

@@ -17,6 +17,9 @@ public sealed class Outcome
     /// <summary>The guarantee that was broken; null = none.</summary>
     public string? Breach { get; set; }
 
+    /// <summary>Whether an alarm had told of the lasting fault when the event began.</summary>
+    public bool WasDamageAnnounced { get; set; }
+
     /// <summary>The first advice that was wrong; null = none.</summary>
     public string? WrongAdvice { get; set; }
 }
@@ -67,6 +70,6 @@ public sealed record HostOutcome(string Name)
     /// <summary>The time that it needs to boot.</summary>
     public double Boot { get; set; }
 
-    /// <summary>The time in which it was up, but reached no other member, or stood still.</summary>
+    /// <summary>The time in which it was up, but reached no majority of the voters, or stood still.</summary>
     public double WithoutMajority { get; set; }
 }

@@ -63,18 +63,19 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
             (c, harm) => MayPay(c, Prices.Loss) && IsOfOneLoss(c, harm)),
         new(
             "majority",
-            "Nothing starts without a majority. A host that is up alone waits for a second member.",
-            (c, harm) => MayPay(c, Prices.Majority) && IsDelay(harm, c.Plain.Hosts[harm.Host].WithoutMajority)),
+            "Nothing starts or fails over without a majority. A host that is up alone waits for a second member.",
+            (c, harm) => MayPay(c, Prices.Majority) && IsOfALostMajority(c, harm)),
         new(
             "stays off",
-            "A fenced host is not powered on while the QDevice does not vote, and guests that cannot fail over wait for it. If ActorHa "
-            + "has cut the outlet of a host that was shut down cleanly, that host boots only after the other has booted again.",
+            "While the QDevice does not vote, a fenced host is powered on a minute later, or not at all. Guests that cannot fail over, "
+            + "or whose replica is too old, wait for it. If ActorHa has cut the outlet of a host that was shut down cleanly, that host "
+            + "boots only after the other has booted again.",
             (c, harm) => (MayPay(c, Prices.StaysOff) && IsOfAHostLeftOff(c, harm))
                 || (MayPay(c, Prices.OffUntilTheOthersBoot) && IsOfALateBoot(c, harm))),
         new(
             "reset",
             "An armed watchdog resets a host that stands still, or has no agent, for over 10 s. With one link, it also resets a host "
-            + "that has had no majority for over 60 s.",
+            + "that has had no majority for over 60 s. With two, 16 s without the other host and the witness are enough.",
             (c, harm) => MayPay(c, Prices.Reset) && IsOfOneReset(c, harm)),
         new(
             "boot wait",
@@ -120,6 +121,10 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
         return untilStart <= EverydaySite.WaitForHost.TotalSeconds + Comparison.Minute;
     }
 
+    private static bool IsOfALostMajority(Comparison c, Harm harm) => harm.Kind == HarmKind.NoHelp
+        ? c.Plain.Hosts[1 - harm.Host].WithoutMajority > 0
+        : IsDelay(harm, c.Plain.Hosts[harm.Host].WithoutMajority);
+
     private static bool IsOfOneLoss(Comparison c, Harm harm) =>
         harm.Kind == HarmKind.LostWrites && HasFailedOver(c, harm.Host) && harm.Seconds <= EverydaySite.MaxDataLoss.TotalSeconds;
 
@@ -132,8 +137,10 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
 
     private static bool IsOfAHostLeftOff(Comparison c, Harm harm)
     {
-        if (!c.Protected.Hosts[harm.Host].IsOff) return false;
-        return harm is { Kind: HarmKind.HostOff } or { Kind: HarmKind.NeedsPerson, Guest.FailsOver: false };
+        var host = c.Protected.Hosts[harm.Host];
+        var waitsForHost = harm.Guest is { FailsOver: false } || c.Site.HasReplicas;
+        if (host.IsOff) return harm.Kind == HarmKind.HostOff || (harm.Kind == HarmKind.NeedsPerson && waitsForHost);
+        return host.Cuts <= 1 && waitsForHost && IsDelay(harm, Comparison.Minute + (host.Cuts * host.Boot) + ExtraBoot(c, harm));
     }
 
     private static bool IsOfALateBoot(Comparison c, Harm harm)

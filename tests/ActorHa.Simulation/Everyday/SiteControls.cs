@@ -19,7 +19,9 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
     public const int GuestBoot = 60;
 
     private readonly HashSet<SimMember> _withoutLink = [];
+    private readonly HashSet<SimMember> _withoutEtcd = [];
     private bool _isStorageDown;
+    private Action<SiteControls>? _lastingFault;
 
     /// <summary>The world.</summary>
     public WorldModel World => world;
@@ -29,6 +31,36 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
 
     /// <summary>The steps that are still to come are left out, so every fault stays.</summary>
     public bool IsAbandoned { get; set; }
+
+    /// <summary>Whether an alarm had told of the lasting fault when the event began.</summary>
+    public bool WasDamageAnnounced { get; set; }
+
+    /// <summary>Whether a cable joins the hosts, and works.</summary>
+    public bool HasDirectCable { get; private set; } = site.HasSecondLink;
+
+    /// <summary>Whether a member could vote if the site had ActorHa.</summary>
+    public bool HasEtcd(SimMember member) => !_withoutEtcd.Contains(member);
+
+    /// <summary>Causes a fault, and again after each later step, which may have undone it.</summary>
+    public void KeepFault(Action<SiteControls> inflict)
+    {
+        _lastingFault = inflict;
+        inflict(this);
+    }
+
+    /// <summary>The cable between the hosts fails.</summary>
+    public void CutDirectCable()
+    {
+        HasDirectCable = false;
+        world.Network.Unplug(world.Hosts[0], Network.Second);
+    }
+
+    /// <summary>A member's etcd ends, and its agent runs on.</summary>
+    public void EndEtcd(int member)
+    {
+        _withoutEtcd.Add(world.Members[member]);
+        world.Members[member].EtcdUp = false;
+    }
 
     /// <summary>A member's machine.</summary>
     public SimMachine Machine(int member) => world.Members[member].Machine;
@@ -44,6 +76,7 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
         {
             PendingSteps--;
             if (!IsAbandoned) step();
+            _lastingFault?.Invoke(this);
         });
     }
 
@@ -89,11 +122,11 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
     /// A clean shutdown, in the order of the agent's <c>GracefulStop</c>. The host is off at most <paramref name="offWithin"/> seconds
     /// after it has handed its guests over.
     /// </summary>
-    public void ShutDown(int number, Action whenOff, double offWithin = 1)
+    public void ShutDown(int number, Action whenOff, double offWithin = 1, bool isReboot = false)
     {
         var member = world.Members[number];
         member.Tell(new StopBegun());
-        member.Command(new LeaveHost("system"));
+        member.Command(new LeaveHost("system") { IsReboot = isReboot });
         Wait(secondsLeft: 90);
 
         void Wait(double secondsLeft) => After(offWithin, () =>

@@ -70,7 +70,7 @@ internal static class MemberFaults
         if (!s.Config.Vms.TryGetValue(vm, out var released) || rebooting == runsOn) return;
         var without = s.Config with { Vms = s.Config.Vms.Remove(vm) };
         s.Command(new ApplyConfig("text", $"without {vm} {s.Fault.Salt}", without, null, Script.Operator) { Release = [vm] });
-        s.After(2, () => rebooting.Command(new LeaveHost(Script.Operator)));
+        s.After(2, () => rebooting.Command(new LeaveHost(Script.Operator) { IsReboot = true }));
         s.After(12, () => RebootSlowly(s, rebooting));
         if (s.OneIn(2)) s.After(14, () => s.EndGuest());
         s.After(20, AddAgain);

@@ -39,12 +39,16 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         ("hang-2", HangAsync),
         ("cord-1", PullCordAsync),
         ("cord-2", PullCordAsync),
-        .. reference.WaitsForHost ? [("dead", StayDeadAsync)] : Array.Empty<(string, Func<Task<EventPrice>>)>(),
+        .. OnlyIf(reference.WaitsForHost, "dead", StayDeadAsync),
+        .. OnlyIf(description.DirectLink, "cable", LoseCableAsync),
     ];
 
     private IEnumerable<string> Members => description.Members.Select(member => member.Name);
 
     private MemberConsole Console => machines.Console;
+
+    private static (string, Func<Task<EventPrice>>)[] OnlyIf(bool canHappen, string name, Func<Task<EventPrice>> play) =>
+        canHappen ? [(name, play)] : [];
 
     private static Task WaitAsync(int seconds) => Task.Delay(TimeSpan.FromSeconds(seconds));
 
@@ -231,6 +235,25 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         await WaitAsync(10);
         await SetCordAsync(host.Name, isIn: true);
         return new(GuestsOf(host), IsSudden: true);
+    }
+
+    /// <summary>The direct cable fails, later the switch restarts, and later a cord is pulled. Only then is the cable repaired.</summary>
+    private async Task<EventPrice> LoseCableAsync()
+    {
+        var before = await _lab.StatusAsync();
+        await _lab.AskAsync("cable", "pve1", "direct", "down");
+        await WaitAsync(90);
+        var (_, status) = await Console.TryAsync("pve1", "status");
+        Assert.Matches(@"a failover by the watchdog of pve1 takes 9\d s".Replace(" ", @"\s+", StringComparison.Ordinal), status);
+
+        await RestartSwitchAsync();
+        await WaitAsync(60);
+        var after = await _lab.StatusAsync();
+        Assert.All(SiteMachines.Hosts, host => Assert.Equal(before[host].Boots, after[host].Boots));
+
+        var price = await PullCordAsync();
+        await _lab.AskAsync("cable", "pve1", "direct", "up");
+        return price;
     }
 
     private static List<string> GuestsOf(HostStatus host) => [.. SiteFiles.Vms.Where(guest => host.Process($"vm:{guest}") is not null)];

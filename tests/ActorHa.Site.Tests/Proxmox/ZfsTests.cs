@@ -104,7 +104,9 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
 
         await ActorhaAsync("vm", "stop", "mail");
         await StoppedAsync();
-        await Site.InPoolAsync(B, $"zfs rollback $(zfs list -H -t snapshot -o name tank/{First}) && zfs destroy -r tank/{Second}");
+        var snapshots = $"zfs list -H -t snapshot -o name tank/{First}";
+        await UntilAsync("only the last run's snapshot to be left", async () => !(await Site.InPoolAsync(B, snapshots)).Contains('\n'));
+        await Site.InPoolAsync(B, $"zfs rollback $({snapshots}) && zfs destroy -r tank/{Second}");
         await RenewAsync();
     }
 

@@ -22,7 +22,10 @@ public sealed class RebuildTests(ITestOutputHelper output) : InstalledSiteTests(
         await JoinAsync("witness", token);
         await BothRunAsync();
 
+        await Terminal.RunAsync("applejack", "config set links.direct.applejack=198.51.100.1 links.direct.rainbowdash=198.51.100.2");
+        await StatusAsync("rainbowdash", "the cable to be used", status => status.Links?.Any(link => link.Link == "direct") == true);
         await Terminal.RunAsync("applejack", "maintenance on");
+        await Lab.AskAsync("cable", "applejack", "direct", "down");
         await MakeEtcdIgnoreItsStopAsync("rainbowdash");
         await MakeEtcdIgnoreItsStopAsync("witness");
         foreach (var (index, member) in Members.Index()) await ReaddressAsync(member, 31 + index);
@@ -74,7 +77,7 @@ public sealed class RebuildTests(ITestOutputHelper output) : InstalledSiteTests(
     /// <summary>mail runs on applejack with autostart, wiki on rainbowdash without it, and old is stopped. Then a backup is made.</summary>
     private async Task ProtectDomainsAsync()
     {
-        await BootAsync("libvirt");
+        await BootAsync("libvirt", hasCable: true);
         await DefineAsync("applejack", "mail", "virsh start mail; virsh autostart mail");
         await DefineAsync("applejack", "old", "true");
         await DefineAsync("rainbowdash", "wiki", "virsh start wiki");

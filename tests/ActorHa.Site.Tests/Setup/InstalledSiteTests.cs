@@ -37,10 +37,11 @@ public abstract class InstalledSiteTests(ITestOutputHelper output) : IAsyncLifet
     }
 
     /// <summary>Boots the machines, and starts their hypervisor: <c>libvirt</c> or <c>proxmox</c>; <c>qemu</c> needs none.</summary>
-    protected async Task BootAsync(string hypervisor, string device = "modular-server")
+    protected async Task BootAsync(string hypervisor, string device = "modular-server", bool hasCable = false)
     {
         File.Delete($"{Paths.Dir}.console");
         var site = new SiteDescription { Name = Paths.DerivedName(), Systemd = true, Unconfigured = true, Device = device };
+        site = site with { DirectLink = hasCable };
         Lab = await LabBuilder.UpAsync(site, Paths, fresh: true, Say);
         (Site, Terminal) = (new RunningSite(Lab, Paths), new MemberConsole(Lab, Say));
         foreach (var member in Members) await Terminal.BootedAsync(member);

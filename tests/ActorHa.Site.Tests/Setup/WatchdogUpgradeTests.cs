@@ -37,6 +37,33 @@ public sealed class EchoWatchdogUpgradeTests(SurvivorWithoutEchoesSite site, ITe
         afterTheCut: () => Lab.KillAsync(Host, "agent"));
 }
 
+/// <summary>A member of 0.7.0 knows nothing of failed links, and must still wait for the longer time.</summary>
+[Trait("Length", "Long")]
+public sealed class FailedLinkWatchdogUpgradeTests(SurvivorWithFixedTermsSite site, ITestOutputHelper output)
+    : OlderSurvivorTestBase<SurvivorWithFixedTermsSite>(site, output)
+{
+    [MixedSiteTheory]
+    [InlineData("0.7.0")]
+    public async Task An_older_survivor_waits_longer_than_a_new_host_lives_whose_second_link_has_failed(string release)
+    {
+        var lab = new SiteDescription();
+        await Site.ConfigureAsync($$"""
+            {{await File.ReadAllTextAsync(Site.Paths.ClusterConf)}}
+            cluster.links.direct { {{Host}} = "{{lab.DirectAddress(Host)}}", {{Survivor}} = "{{lab.DirectAddress(Survivor)}}" }
+            cluster.hosts.{{Host}}.watchdog.takeover-within = 127s
+            """);
+        await Lab.AskAsync("cable", Host, "direct", "down");
+        await Running.AwaitAsync("the longer times", HasLongerTimesAsync, TimeSpan.FromMinutes(5));
+
+        var longestLife = Core.WatchdogTiming.Wait(Core.NewSiteSettings.FeedForWithOneLink, TimeSpan.FromSeconds(10), staysOpen: true);
+        await CutOffAsync(release, longestLife);
+
+        async Task<bool> HasLongerTimesAsync() =>
+            (await Running.StatusAsync(Host))?.Members.Single(member => member.Name == Host).Protection?.Watchdog
+                is { WhyNot: null, FailoverSeconds: > 65 };
+    }
+}
+
 public abstract class OlderSurvivorTestBase<TSite>(TSite site, ITestOutputHelper output) : SiteTests<TSite>(site, output)
     where TSite : OlderSurvivorSite
 {
@@ -65,6 +92,11 @@ public abstract class OlderSurvivorTestBase<TSite>(TSite site, ITestOutputHelper
 public sealed class SurvivorWithoutFeedForSite() : OlderSurvivorSite("0.5.0");
 
 public sealed class SurvivorWithoutEchoesSite() : OlderSurvivorSite("0.6.0");
+
+public sealed class SurvivorWithFixedTermsSite() : OlderSurvivorSite("0.7.0")
+{
+    protected override SiteDescription Describe(SiteDescription site) => base.Describe(site) with { DirectLink = true };
+}
 
 /// <summary>applejack has today's agent and a drilled watchdog. rainbowdash has a released agent, which cannot use the lab's.</summary>
 public abstract class OlderSurvivorSite(string release) : SiteUnderTest

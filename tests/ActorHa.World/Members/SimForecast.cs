@@ -30,7 +30,8 @@ public static class SimForecast
         return SilentVotersOf(world, member) is [_, ..] silent ? silent : null;
     }
 
-    private static List<MemberName> SilentVotersOf(WorldModel world, SimMember member)
+    /// <summary>The voters whose etcd would not answer a member now.</summary>
+    internal static List<MemberName> SilentVotersOf(WorldModel world, SimMember member)
     {
         bool Responds(SimMember voter) => voter is { EtcdUp: true, Machine.Runs: true } && world.Network.Linked(member, voter);
         return [.. world.Members.Where(voter => voter.IsVoter && !Responds(voter)).Select(voter => voter.Name)];

@@ -19,6 +19,7 @@ public sealed partial class SimMember : ILetterBox
     private bool _unwell;
     private bool _hasStoredReports;
     private Instant _busyUntil;
+    private Instant _probeAt;
     private BootId? _firstOf;
     private int _runs;
     private long _tickets;
@@ -202,6 +203,7 @@ public sealed partial class SimMember : ILetterBox
         var now = Machine.Now;
         Life++;
         _runs++;
+        _probeAt = now;
         AgentVersion = InstalledVersion;
         var inheritedFeedUntil = Watchdog.Begin();
         (Turned, Began, IsFirst, _firstOf) = (null, _world.Time.Now, _firstOf != Machine.Boot, Machine.Boot);
@@ -228,7 +230,11 @@ public sealed partial class SimMember : ILetterBox
         if (cadence.Watch is { } watch) Every(() => watch, Heart.Tick);
         if (cadence.Mind is { } mind) Every(() => mind, due => Post(this, Tick, due));
         else (_turn = Reminder(this, Tick)).Set(TimeSpan.Zero);
-        Every(() => cadence.Beat + _world.UpTo(BeatLag), Heart.Beat);
+        Every(() => cadence.Beat + _world.UpTo(BeatLag), () =>
+        {
+            Heart.Beat();
+            ProbeVoters();
+        });
         if (_world.Rotates) Every(() => TimeSpan.FromSeconds(1), _ => { if (Secrets.Step() is { } step) Ask(step, _ => { }); });
         Supervisors.Begin();
         Storage.Begin();
@@ -236,6 +242,15 @@ public sealed partial class SimMember : ILetterBox
         Fencers.Begin();
         Copy.Offer();
         _world.Recovery.Started(this);
+    }
+
+    /// <summary>As <c>EtcdHealthMonitor</c>, but without the reports that change nothing.</summary>
+    private void ProbeVoters()
+    {
+        if (Mind is null || Machine.Now < _probeAt) return;
+        _probeAt = Machine.Now + SilentVoters.ProbeEvery;
+        var unanswered = SimForecast.SilentVotersOf(_world, this);
+        if (!unanswered.Order().SequenceEqual(Mind.View.SilentVoters.Keys)) Tell(new VotersProbed([.. unanswered]));
     }
 
     /// <summary>The agent process dies; VM processes stay.</summary>

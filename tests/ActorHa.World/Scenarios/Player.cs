@@ -103,6 +103,7 @@ public sealed class Player
             case "stop-agent": w.Member.Command(new AnnounceStop(w.Seconds(2), "system")); _world.Run(0.5); w.Member.KillAgent(); break;
             case "start-agent": w.Member.StartAgent(); break;
             case "shutdown": w.Member.Command(new LeaveHost("system")); break;
+            case "shutdown-to-reboot": w.Member.Command(new LeaveHost("system") { IsReboot = true }); break;
             case "stick-mind": w.Member.MindStuck = true; break;
             case "another-machine": AnotherMachine(w.Member); break;
             case "starve": w.Member.Lag = w.Member.BeatLag = TimeSpan.FromMilliseconds(w.Number(2)); break;

@@ -53,6 +53,9 @@ public sealed record Protection(bool Ready, bool Wrong, string Fingerprint, stri
 
     /// <summary>When the last successful check was made.</summary>
     public Instant? ReadyAt { get; init; }
+
+    /// <summary>Since when no fence level has answered any check; null = one has answered this one.</summary>
+    public Instant? UnansweredSince { get; init; }
 }
 
 /// <summary>A power-on order without a journal entry.</summary>

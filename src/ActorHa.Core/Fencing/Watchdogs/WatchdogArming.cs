@@ -3,9 +3,6 @@ namespace ActorHa.Core;
 /// <summary>Arms this host's watchdog while it has VMs and a reset could lead to their failover, and disarms it otherwise.</summary>
 internal static class WatchdogArming
 {
-    /// <summary>etcd has no more voters than this.</summary>
-    private const int MostVoters = 5;
-
     /// <summary>The rule. Before a VM starts here, it has recorded either the arming or the reason for going without.</summary>
     public static Decision? Arm(ClusterState s, View v, Refusals no)
     {
@@ -21,9 +18,11 @@ internal static class WatchdogArming
         if (isWanted && s.AllHave(Feature.WatchdogSuspension) && (WhyUseless(s, v) ?? failure) is { } why) return Suspend(s, v, why);
         if (me.Watchdog is { } promise) return Review(s, v, config, promise, no);
         if (!isWanted || failure is not null) return null;
-        return v.Watchdog.Condition == WatchdogCondition.Live
-            ? Decision.Record("watchdog-arm", $"the watchdog of {v.Self} is armed: {v.Watchdog.Detail}", Terms(s, v, config))
-            : no.Say(v.Self.Value, $"the watchdog of {v.Self} is being opened");
+        if (v.Watchdog.Condition != WatchdogCondition.Live) return no.Say(v.Self.Value, $"the watchdog of {v.Self} is being opened");
+
+        var terms = WatchdogTerms.Of(s, v, config);
+        var times = terms.FeedFor == config.FeedTime(s.Config.Timers) ? "" : " with the times of one link, because its second has failed";
+        return Decision.Record("watchdog-arm", $"the watchdog of {v.Self} is armed{times}: {v.Watchdog.Detail}", terms);
     }
 
     /// <summary>Whether the timer must run: for a drill, or because it is to be armed.</summary>
@@ -33,16 +32,13 @@ internal static class WatchdogArming
         return HasOrExpectsVms(s, v) && !(s.AllHave(Feature.WatchdogSuspension) && WhyUseless(s, v) is not null);
     }
 
-    /// <summary>Why no failover could follow a reset of this host; null = one could.</summary>
+    /// <summary>Why a reset of this host could bring no failover, or would follow an everyday event; null = neither.</summary>
     private static string? WhyUseless(ClusterState s, View v)
     {
         if (WatchdogProtection.WhyNoProof(s, v.Self) is { } noProof) return noProof;
-        var hosts = s.Derived.Others(v.Self).Where(other => other.State.Counts).ToList();
-        if (!hosts.Exists(other => CouldTakeVms(s, v, other.Host))) return "no other host could take its VMs";
-
-        List<MemberName> others = [.. hosts.Select(other => other.Host), .. s.Config.Witnesses];
-        var voters = Math.Min(others.Count + 1, MostVoters);
-        if (others.Count(other => IsUp(v, other)) * 2 <= voters) return "the other members would have no majority without it";
+        var couldFailOver = Array.Exists(s.Derived.Others(v.Self), other => other.State.Counts && CouldTakeVms(s, v, other.Host));
+        if (!couldFailOver) return "no other host could take its VMs";
+        if ((WatchdogTerms.WhyNoSpareVoter(s, v) ?? WatchdogTerms.WhyNoneFitTheLinks(s, v)) is { } damage) return damage;
 
         var keepsItsVms = s.Own(v).Length > 0 && !new SilentHostNeed(s, v, v.Self, v.Self).MayRunGuests;
         return keepsItsVms ? "none of its VMs could run on another host" : null;
@@ -51,11 +47,8 @@ internal static class WatchdogArming
     private static bool CouldTakeVms(ClusterState s, View v, MemberName host)
     {
         var isAgentLost = v.Peer(host).Verdict == Verdict.AgentSilent && v.Now - v.HeardOf(v.Peer(host)) > s.Config.Timers.AgentGrace;
-        return s.Host(host) is { IsFit: true, Leaving: false } && IsUp(v, host) && !isAgentLost;
+        return s.Host(host) is { IsFit: true, Leaving: false } && Voters.IsUp(v, host) && !isAgentLost;
     }
-
-    /// <summary>A member whose agent alone is down still votes.</summary>
-    private static bool IsUp(View v, MemberName member) => v.Peer(member).Verdict is not (Verdict.Silent or Verdict.PoweredOff);
 
     /// <summary>Whether a VM is or may be here, would come here now, or another host is about to lose its VMs.</summary>
     private static bool HasOrExpectsVms(ClusterState s, View v)
@@ -89,7 +82,9 @@ internal static class WatchdogArming
                 ? Disarm(s, v, $"no VM is on {v.Self}: its watchdog is disarmed", "no VM is here")
                 : Disarm(s, v, $"maintenance is on: the watchdog of {v.Self} is disarmed", "maintenance");
 
-        var terms = Terms(s, v, config);
+        // The new terms follow in an entry of their own. With one entry whose answer is lost, this host could feed for the long time while
+        // the others count the short one.
+        var terms = WatchdogTerms.Of(s, v, config);
         var hasOtherTerms = terms.FeedFor != promise.FeedFor
             || terms.StaysOpen != promise.StaysOpen
             || !terms.OtherHosts.SequenceEqual(promise.OtherHosts);
@@ -97,17 +92,6 @@ internal static class WatchdogArming
             return Disarm(s, v, $"the watchdog of {v.Self} is to be armed on other terms", "other terms");
         SayWhatIsOdd(v, config, promise, no);
         return null;
-    }
-
-    private static WatchdogArmed Terms(ClusterState s, View v, WatchdogConfig config)
-    {
-        var feedFor = config.FeedTime(s.Config.Timers);
-        var armed = new WatchdogArmed(v.Self, s.Host(v.Self).Joined, v.Watchdog.Timeout, feedFor, v.Watchdog.Detail);
-        var shorter = armed with { StaysOpen = v.Watchdog.StaysOpen };
-        var joined = s.Derived.Others(v.Self).Where(other => other.State.Joined > Incarnation.None);
-        var echoed = shorter with { OtherHosts = [.. joined.Select(other => other.Host)] };
-        if (s.AllRead(echoed)) return echoed;
-        return s.AllRead(shorter) ? shorter : armed;
     }
 
     private static Decision Disarm(ClusterState s, View v, string because, string reason)
@@ -132,7 +116,7 @@ internal static class WatchdogArming
                 AlarmKind.Watchdog,
                 v.Self.Value,
                 $"the kernel disables the watchdog of {v.Self} during a reboot, so a host that hangs then is not reset: "
-                + "run actorha watchdog setup there, which sets watchdog.stop_on_reboot=0");
+                + "reboot it if its watchdog has just been set up, and otherwise run actorha watchdog setup there first");
     }
 
     private static bool IsArriving(ClusterState s, View v, in SeenVm vm) =>

@@ -35,7 +35,7 @@ public static class WatchdogProtection
         return h.WhyWatchdogIsSuspended is { } why ? $"its watchdog is not armed: {why}" : "its watchdog is not armed";
     }
 
-    /// <summary>Whether it would count, and its host has disarmed it because no failover could follow a reset.</summary>
+    /// <summary>Whether it would count, and its host has disarmed it because a reset would not help.</summary>
     public static bool IsSuspended(ClusterState s, MemberName host) =>
         s.Host(host).WhyWatchdogIsSuspended is not null && WhyNoProof(s, host) is null;
 
@@ -63,16 +63,16 @@ public static class WatchdogProtection
     /// <summary>Whether its timer is known to be too slow. Another timeout does not clear that, because the chip is the same.</summary>
     public static bool HasFailed(HostState h) => h.WatchdogDrilled is { ResetAfter: null };
 
-    /// <summary>From the host's last heartbeat until its watchdog counts as proof.</summary>
-    public static TimeSpan FailoverTime(ClusterState s, MemberName host) =>
-        s.Config.Timers.SuspectAfter - s.Config.Timers.Challenge + ExpectedWait(s, host);
+    /// <summary>From the host's last heartbeat until its watchdog counts as proof, perhaps with another <c>feed-for</c>.</summary>
+    public static TimeSpan FailoverTime(ClusterState s, MemberName host, TimeSpan? feedFor = null) =>
+        s.Config.Timers.SuspectAfter - s.Config.Timers.Challenge + ExpectedWait(s, host, feedFor);
 
     /// <summary>How long the others wait after a fence request: as armed, or as it would be armed. The host must have a watchdog.</summary>
-    public static TimeSpan ExpectedWait(ClusterState s, MemberName host)
+    public static TimeSpan ExpectedWait(ClusterState s, MemberName host, TimeSpan? feedFor = null)
     {
-        if (s.Host(host).Watchdog is { } armed) return armed.Wait();
+        if (s.Host(host).Watchdog is { } armed) return (armed with { FeedFor = feedFor ?? armed.FeedFor }).Wait();
         var config = s.Config.Hosts[host].Watchdog!;
-        return WatchdogTiming.Wait(config.FeedTime(s.Config.Timers), DrilledTime(s, host) ?? config.Timeout);
+        return WatchdogTiming.Wait(feedFor ?? config.FeedTime(s.Config.Timers), DrilledTime(s, host) ?? config.Timeout);
     }
 
     /// <summary>

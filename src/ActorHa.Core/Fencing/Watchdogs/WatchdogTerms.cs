@@ -1,0 +1,70 @@
+namespace ActorHa.Core;
+
+/// <summary>
+/// The terms on which this host arms its watchdog. They follow what works now, so that a fault which nobody has repaired does not turn the
+/// next everyday event into a reset.
+/// </summary>
+internal static class WatchdogTerms
+{
+    /// <summary>The arming that this host would record now. Its timer must be open.</summary>
+    public static WatchdogArmed Of(ClusterState s, View v, WatchdogConfig config)
+    {
+        var hasLongerTimes = NeedsLongerTimes(s, v, config) && NewSiteSettings.AllowsOneLink(config);
+        var feedFor = hasLongerTimes ? NewSiteSettings.FeedForWithOneLink : config.FeedTime(s.Config.Timers);
+        var armed = new WatchdogArmed(v.Self, s.Host(v.Self).Joined, v.Watchdog.Timeout, feedFor, v.Watchdog.Detail);
+        var shorter = armed with { StaysOpen = v.Watchdog.StaysOpen };
+        var joined = s.Derived.Others(v.Self).Where(other => other.State.Joined > Incarnation.None);
+        var echoed = shorter with { OtherHosts = [.. joined.Select(other => other.Host)] };
+        if (s.AllRead(echoed)) return echoed;
+        return s.AllRead(shorter) ? shorter : armed;
+    }
+
+    /// <summary>Why no terms fit the links that work; null = some do.</summary>
+    public static string? WhyNoneFitTheLinks(ClusterState s, View v)
+    {
+        if (s.Config.Hosts.GetValueOrDefault(v.Self)?.Watchdog is not { } config) return null;
+        if (!NeedsLongerTimes(s, v, config) || NewSiteSettings.AllowsOneLink(config)) return null;
+        return "its second link has failed, and takeover-within does not allow the times of one link";
+    }
+
+    /// <summary>
+    /// Why the site has no voter to spare; null = it has. Without one, a reset of this host could not be recorded, or the loss of another
+    /// member would reset it.
+    /// </summary>
+    public static string? WhyNoSpareVoter(ClusterState s, View v)
+    {
+        if (Voters.Spare(s, v, isLost: static _ => false) < 1) return "the other members would have no majority without it";
+        if (v.SilentVoters.IsEmpty || Voters.Spare(s, v, IsDown) >= 1) return null;
+        return $"the etcd member of {string.Join(" and ", v.SilentVoters.Keys.Where(IsDown))} is down";
+
+        bool IsDown(MemberName voter) => Voters.HasNoEtcd(v, voter) && v.Now - v.SilentVoters[voter] >= Timers.DamagedAfter;
+    }
+
+    /// <summary>What it costs if the links on which this host hears nothing stay down; null = nothing.</summary>
+    public static string? CostOfSilentLinks(ClusterState s, View v)
+    {
+        if (DrilledWatchdog(s, v) is not { } config || !ReliesOnSecondLink(s, config)) return null;
+        if (!SecondLinks.AreLostWithout(s.Config, v, static path => !path.IsHeard)) return null;
+        if (!NewSiteSettings.AllowsOneLink(config)) return CostOfDisarming(v);
+
+        var failover = WatchdogProtection.FailoverTime(s, v.Self, NewSiteSettings.FeedForWithOneLink);
+        return $"without it, a failover by the watchdog of {v.Self} takes {failover.TotalSeconds:0} s";
+    }
+
+    /// <summary>What it costs if the silent voters stay down; null = nothing.</summary>
+    public static string? CostOfSilentVoters(ClusterState s, View v) =>
+        DrilledWatchdog(s, v) is null || Voters.Spare(s, v, voter => Voters.HasNoEtcd(v, voter)) >= 1 ? null : CostOfDisarming(v);
+
+    private static string CostOfDisarming(View v) =>
+        $"without it, the watchdog of {v.Self} is not armed, and its VMs wait for an operator if it fails together with its fence device";
+
+    private static WatchdogConfig? DrilledWatchdog(ClusterState s, View v) =>
+        WatchdogProtection.WhyNoProof(s, v.Self) is null ? s.Config.Hosts.GetValueOrDefault(v.Self)?.Watchdog : null;
+
+    /// <summary>Whether the configured <c>feed-for</c> would not outlast a restart of the switch.</summary>
+    private static bool ReliesOnSecondLink(ClusterState s, WatchdogConfig config) =>
+        config.FeedTime(s.Config.Timers) < NewSiteSettings.FeedForWithOneLink;
+
+    private static bool NeedsLongerTimes(ClusterState s, View v, WatchdogConfig config) =>
+        ReliesOnSecondLink(s, config) && SecondLinks.HaveFailed(s.Config, v);
+}

@@ -1,0 +1,86 @@
+using System.Collections.Immutable;
+using System.Text.RegularExpressions;
+using ActorHa.Core;
+using ActorHa.World;
+
+namespace ActorHa.Simulation.Everyday;
+
+/// <summary>A fault that nobody repairs. The reference sites' single events are played again ten minutes after it.</summary>
+/// <param name="Name">Its row in the manual.</param>
+/// <param name="Alarm">The alarm that must have told of it by then; null if that comes from a monitor that the simulator lacks.</param>
+/// <param name="Inflict">Causes it, and can be repeated.</param>
+public sealed partial record Damage(string Name, AlarmKind? Alarm, Action<SiteControls> Inflict)
+{
+    private const int SecondsBeforeEvent = 600;
+
+    /// <summary>All of them. A full system disk ends the etcd on it, which then cannot start.</summary>
+    public static readonly ImmutableArray<Damage> All =
+    [
+        new("the direct cable", AlarmKind.LinkBroken, controls => controls.CutDirectCable())
+        {
+            WithoutThePart = site => site.HasSecondLink ? site with { HasSecondLink = false } : null,
+        },
+        OfAVoter("the witness", AlarmKind.NoTolerance, controls => controls.Machine(SiteControls.Witness).Supply.SetCord(isIn: false)),
+        OfAVoter("the witness's etcd", AlarmKind.EtcdSilent, controls => controls.EndEtcd(SiteControls.Witness)),
+        new("the QDevice", Alarm: null, controls => controls.World.Corosync.IsQDeviceDead = true)
+        {
+            MayPay = prices => prices | Prices.StaysOff,
+        },
+        new("a fence device", AlarmKind.NotProtected, controls => controls.Machine(0).BmcIsDead = true)
+        {
+            // The watchdog does the fencing.
+            MayPay = prices => prices | (prices.HasFlag(Prices.Fence) ? Prices.Reset : Prices.None),
+        },
+        OfAVoter("all space on a system disk", AlarmKind.EtcdSilent, controls => controls.EndEtcd(0)) with
+        {
+            // Only its etcd shows that a host lives while its agent is down.
+            MayPay = prices => WithoutAVoter(prices) | (prices.HasFlag(Prices.Reset) ? Prices.Fence : Prices.None),
+        },
+    ];
+
+    /// <summary>The site as it would be without this part, whose prices apply; null if it does not have the part.</summary>
+    public Func<EverydaySite, EverydaySite?> WithoutThePart { get; init; } = site => site;
+
+    /// <summary>What an event may cost after it, from what that event may cost that site.</summary>
+    public Func<Prices, Prices> MayPay { get; init; } = prices => prices;
+
+    /// <summary>A site's single events after this fault. Of events that differ only in their lengths, the longest is played.</summary>
+    public IEnumerable<EverydayEvent> EventsOn(EverydaySite site)
+    {
+        if (!site.IsReference || WithoutThePart(site) is not { } smaller) return [];
+        return EverydayEvent.On(smaller)
+            .Where(happening => !happening.HasSecondFault)
+            .GroupBy(happening => (happening.Group, Numbers().Replace(happening.Name, "")))
+            .Select(lengths => After(lengths.Last()));
+    }
+
+    /// <summary>A site with two voters arms no watchdog, and loses its majority with either.</summary>
+    private static Damage OfAVoter(string name, AlarmKind alarm, Action<SiteControls> inflict) =>
+        new(name, alarm, inflict) { WithoutThePart = site => site with { HasWatchdogs = false }, MayPay = WithoutAVoter };
+
+    private static Prices WithoutAVoter(Prices prices) => (prices & ~Prices.Reset) | Prices.Majority;
+
+    private EverydayEvent After(EverydayEvent happening) => happening with
+    {
+        Name = $"after the loss of {Name}, {happening.Name}",
+        Damage = this,
+        MayPay = MayPay(happening.MayPay),
+        StartsWithin = null,
+        Play = controls =>
+        {
+            controls.KeepFault(Inflict);
+            controls.After(SecondsBeforeEvent, () =>
+            {
+                controls.WasDamageAnnounced = controls.World.Members.Any(RaisesAlarm);
+                happening.Play(controls);
+            });
+        },
+    };
+
+    private bool RaisesAlarm(SimMember member) => member.Mind is { } agent && (Alarm == AlarmKind.EtcdSilent
+        ? SilentVoters.Alarms(agent.State, agent.View).Any()
+        : agent.Refusals.Any(refusal => refusal.Kind == Alarm));
+
+    [GeneratedRegex("[0-9]+")]
+    private static partial Regex Numbers();
+}
