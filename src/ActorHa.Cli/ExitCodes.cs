@@ -33,10 +33,9 @@ public static class ExitCodes
              status: the cluster is in observe mode
              status: a host is not online, may not run VMs yet, or cannot be fenced
              status: a VM that should be running is lost, waiting or failed
-             status: one of these alarms is active: cluster-stopped, degraded, etcd-silent, failover-would-fail,
-               guest-failed, guest-stands-still, guest-unchecked, guest-unreachable, large-packets, local-disk, no-host-left,
-               no-tolerance, not-signed, proxmox-quorum, read-only, replication, storage-lost, vm-destroyed, vm-disks, vm-outside,
-               vm-search
+             status: any member has an alarm, except one of these: failback, history-not-kept, job-failing, late-beats,
+               long-operation, mailbox-full, many-entries, nobody-is-told, not-in-site, placement-rule, processor-short,
+               redundancy-lost, slow-disk, start-order, state-not-kept
              forecast: a VM would stay down, or the cluster is in observe mode
              cluster stop: a VM has not stopped
              standby on --wait: a guest stays on the host

@@ -1,8 +1,11 @@
+using System.Collections.Frozen;
+using System.Reflection;
 using System.Text.Json;
 
 namespace ActorHa.Core;
 
 /// <summary>Every kind of alarm, whether a rule or the agent raises it. Each has a runbook in docs/alarms.</summary>
+/// <remarks>A kind without a <see cref="SeverityAttribute"/> makes the site unhealthy.</remarks>
 public enum AlarmKind
 {
     /// <summary>An agent is down, but its host responds.</summary>
@@ -18,6 +21,7 @@ public enum AlarmKind
     Degraded,
 
     /// <summary>A fence device or a watchdog is contradicted by the host's signs of life.</summary>
+    [Severity(AlarmSeverity.Urgent)]
     DeviceNotBelieved,
 
     /// <summary>An entry exceeds the journal's size limit.</summary>
@@ -33,9 +37,11 @@ public enum AlarmKind
     HostFailsVms,
 
     /// <summary>The journal was restored from a backup.</summary>
+    [Severity(AlarmSeverity.Urgent)]
     JournalPutBack,
 
     /// <summary>A host is recorded as fenced, but is still running.</summary>
+    [Severity(AlarmSeverity.Urgent)]
     LifeOver,
 
     /// <summary>Two members hear each other only through other members.</summary>
@@ -45,12 +51,14 @@ public enum AlarmKind
     LocalDisk,
 
     /// <summary>A task of the hypervisor has been working on a VM for unusually long.</summary>
+    [Severity(AlarmSeverity.Warning)]
     LongOperation,
 
     /// <summary>Maintenance is on.</summary>
     Maintenance,
 
     /// <summary>A rule fills the journal.</summary>
+    [Severity(AlarmSeverity.Warning)]
     ManyEntries,
 
     /// <summary>No configuration, or one that does not fit the member.</summary>
@@ -84,15 +92,18 @@ public enum AlarmKind
     SetMayStrike,
 
     /// <summary>A VM process has no permission.</summary>
+    [Severity(AlarmSeverity.Urgent)]
     StrayVm,
 
     /// <summary>Another machine has a member's name.</summary>
+    [Severity(AlarmSeverity.Urgent)]
     TwoOfOneName,
 
     /// <summary>The second of two proofs is missing.</summary>
     TwoProofs,
 
     /// <summary>It is not certain which disks a VM has, or two VMs have the same.</summary>
+    [Severity(AlarmSeverity.Urgent)]
     VmDisks,
 
     /// <summary>A VM was killed, and is still there.</summary>
@@ -108,39 +119,49 @@ public enum AlarmKind
     VmWaits,
 
     /// <summary>A strict placement rule is broken.</summary>
+    [Severity(AlarmSeverity.Harmless)]
     PlacementRule,
 
     /// <summary>A VM no longer waits for the VMs that it starts after.</summary>
+    [Severity(AlarmSeverity.Harmless)]
     StartOrder,
 
     /// <summary>A VM could not be migrated back to its preferred host.</summary>
+    [Severity(AlarmSeverity.Harmless)]
     Failback,
 
     /// <summary>A host is not protected by its watchdog.</summary>
     Watchdog,
 
     /// <summary>An actor has dropped messages.</summary>
+    [Severity(AlarmSeverity.Harmless)]
     MailboxFull,
 
     /// <summary>Heartbeats were sent late.</summary>
+    [Severity(AlarmSeverity.Warning)]
     LateBeats,
 
     /// <summary>A file in the agent's state directory cannot be written.</summary>
+    [Severity(AlarmSeverity.Harmless)]
     StateNotKept,
 
     /// <summary>The history database cannot be written.</summary>
+    [Severity(AlarmSeverity.Warning)]
     HistoryNotKept,
 
     /// <summary>An etcd member does not answer.</summary>
     EtcdSilent,
 
     /// <summary>Notifications are failing.</summary>
+    [Severity(AlarmSeverity.Warning)]
     NobodyIsTold,
 
     /// <summary>A running member is not in the management cluster.</summary>
+    [Severity(AlarmSeverity.Warning)]
     NotInSite,
 
     /// <summary>An etcd member's disk is slow.</summary>
+    [Severity(AlarmSeverity.Warning)]
     SlowDisk,
 
     /// <summary>A disk that a member needs is nearly full.</summary>
@@ -168,6 +189,7 @@ public enum AlarmKind
     GuestUnchecked,
 
     /// <summary>A running VM cannot use its disks.</summary>
+    [Severity(AlarmSeverity.Urgent)]
     StorageLost,
 
     /// <summary>All VMs were stopped by <c>actorha cluster stop</c>.</summary>
@@ -177,6 +199,7 @@ public enum AlarmKind
     FailoverWouldFail,
 
     /// <summary>A background job of the agent keeps failing.</summary>
+    [Severity(AlarmSeverity.Warning)]
     JobFailing,
 
     /// <summary>A VM may run on a machine outside the cluster.</summary>
@@ -189,15 +212,18 @@ public enum AlarmKind
     Replication,
 
     /// <summary>An entry or an order lacks a host's signature, or a host cannot sign.</summary>
+    [Severity(AlarmSeverity.Urgent)]
     NotSigned,
 
     /// <summary>Guests run on a host that has lost their network link.</summary>
     GuestUnreachable,
 
     /// <summary>An agent waits for a processor most of the time.</summary>
+    [Severity(AlarmSeverity.Warning)]
     ProcessorShort,
 
     /// <summary>A bond has a dead port, or a guest's multipath device a dead path.</summary>
+    [Severity(AlarmSeverity.Warning)]
     RedundancyLost,
 
     /// <summary>Proxmox VE has no quorum on a running host, or has it only without its QDevice.</summary>
@@ -210,29 +236,29 @@ public enum AlarmKind
 /// <summary>What follows from the kind of an alarm.</summary>
 public static class AlarmKinds
 {
+    private static readonly FrozenDictionary<string, AlarmKind> ByName = Enum.GetValues<AlarmKind>().ToFrozenDictionary(Name);
+
+    private static readonly FrozenDictionary<AlarmKind, AlarmSeverity> Severities = Enum.GetValues<AlarmKind>().ToFrozenDictionary(
+        kind => kind,
+        kind => typeof(AlarmKind).GetField($"{kind}")!.GetCustomAttribute<SeverityAttribute>()?.Severity ?? AlarmSeverity.Unhealthy);
+
     /// <summary>The name in the status, in notifications and of the runbook. It never changes.</summary>
     public static string Name(this AlarmKind kind) => JsonNamingPolicy.KebabCaseLower.ConvertName(kind.ToString());
 
     /// <summary>The kind with this name; <see cref="AlarmKind.Other"/> for a name of a newer version.</summary>
-    public static AlarmKind Named(string name) => Enum.GetValues<AlarmKind>().FirstOrDefault(kind => kind.Name() == name, AlarmKind.Other);
+    public static AlarmKind Named(string name) => ByName.GetValueOrDefault(name, AlarmKind.Other);
+
+    /// <summary>What such an alarm means for the site.</summary>
+    public static AlarmSeverity Severity(this AlarmKind kind) => Severities[kind];
 
     /// <summary>Whether such an alarm puts no guest at risk.</summary>
-    public static bool IsWarning(this AlarmKind kind) => kind
-        is AlarmKind.NotInSite or AlarmKind.LateBeats or AlarmKind.HistoryNotKept or AlarmKind.SlowDisk or AlarmKind.NobodyIsTold
-        or AlarmKind.LongOperation or AlarmKind.ManyEntries or AlarmKind.JobFailing or AlarmKind.ProcessorShort or AlarmKind.RedundancyLost;
+    public static bool IsWarning(this AlarmKind kind) => kind.Severity() == AlarmSeverity.Warning;
 
     /// <summary>Whether such an alarm about a member is to be expected while that member is away.</summary>
     public static bool FollowsFromAbsence(this AlarmKind kind) => kind
         is AlarmKind.NoTolerance or AlarmKind.NothingToRecover or AlarmKind.AgentSilent or AlarmKind.EtcdSilent or AlarmKind.NotInSite
         or AlarmKind.LinkBroken or AlarmKind.NotProtected or AlarmKind.NotProvenOff;
 
-    /// <summary>
-    /// Whether such an alarm alone makes <c>actorha status</c> exit with 4: a guest does not work, or the next failover would not.
-    /// </summary>
-    public static bool FailsStatus(this AlarmKind kind) => kind
-        is AlarmKind.GuestStandsStill or AlarmKind.GuestFailed or AlarmKind.GuestUnchecked or AlarmKind.StorageLost
-        or AlarmKind.FailoverWouldFail or AlarmKind.LocalDisk or AlarmKind.VmDisks or AlarmKind.VmSearch or AlarmKind.NoHostLeft
-        or AlarmKind.ClusterStopped or AlarmKind.VmOutside or AlarmKind.VmDestroyed or AlarmKind.Replication or AlarmKind.NotSigned
-        or AlarmKind.NoTolerance or AlarmKind.LargePackets or AlarmKind.EtcdSilent or AlarmKind.ReadOnly or AlarmKind.Degraded
-        or AlarmKind.GuestUnreachable or AlarmKind.ProxmoxQuorum;
+    /// <summary>Whether such an alarm makes the site unhealthy, so that <c>actorha status</c> exits with 4.</summary>
+    public static bool FailsStatus(this AlarmKind kind) => kind.Severity() >= AlarmSeverity.Unhealthy;
 }

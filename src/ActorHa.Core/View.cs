@@ -20,6 +20,9 @@ public sealed record View
     /// <summary>The agent's version, for the record.</summary>
     public string Version { get; init; } = "";
 
+    /// <summary>The oldest version that any member has ever run. Where that is not known, it is the first of all.</summary>
+    public Version OldestVersion { get; init; } = Readers.Today;
+
     /// <summary>Whether this member is a host (the witness runs no VMs).</summary>
     public bool IsHost { get; init; } = true;
 

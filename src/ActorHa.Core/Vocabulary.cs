@@ -71,7 +71,8 @@ public readonly record struct BootId(string Value) : ITextValue<BootId>
 [JsonConverter(typeof(TextValueConverter<AgentRun>))]
 public readonly record struct AgentRun(string Value) : ITextValue<AgentRun>
 {
-    private static readonly Version First = new(0, 1, 0);
+    /// <summary>The first version of all.</summary>
+    internal static readonly Version First = new(0, 1, 0);
 
     /// <summary>The version of its agent. Runs of 0.1.0 did not say it.</summary>
     public Version Version => Value?.Split('-') is [var version, _, ..] && Version.TryParse(version, out var said) ? said : First;

@@ -145,7 +145,7 @@ public sealed class StatusTests
     [InlineData("vm-disks", ExitCodes.NeedsAttention)]
     [InlineData("vm-search", ExitCodes.NeedsAttention)]
     [InlineData("slow-disk", ExitCodes.Ok)]
-    [InlineData("certificate", ExitCodes.Ok)]
+    [InlineData("certificate", ExitCodes.NeedsAttention)]
     public async Task An_alarm_exits_4_where_another_loss_could_not_be_recovered(string alarm, int code)
     {
         await using var agent = await FakeAgent.StartAsync();

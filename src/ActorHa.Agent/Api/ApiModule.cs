@@ -33,6 +33,8 @@ public sealed class ApiModule : IAsyncDisposable
                 Uptime = () => cluster.LocalStatus.Uptime,
                 WhyExcluded = agent.Parts.WhyExcluded,
                 Reached = () => Reached(heartbeats, monitors.Etcd),
+                LastKnownGuests = () => notifications.Site.GuestsThatMayBeDown(who.Boot),
+                OwnFenceFault = () => monitors.PeerAlarms.OwnFenceFault,
                 IsRevoked = () => setup.IsRevoked,
                 ProxmoxQuorumOn = monitors.PeerAlarms.ProxmoxQuorumOn,
                 WhyNobodyAnswers = () => monitors.Certificates.WhyNobodyAnswers,

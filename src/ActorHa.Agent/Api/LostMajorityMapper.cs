@@ -12,6 +12,9 @@ internal sealed class LostMajorityMapper(ClusterState s, View v, StatusDto statu
         ? [.. reached.Keys.Where(peer => !reached[peer]).Order()]
         : [.. s.Config.Hosts.Keys.Concat(s.Config.Witnesses).Where(member => !LostMajority.Answers(v, member))];
 
+    /// <summary>The guests that may be down, while the journal has not been read.</summary>
+    public IReadOnlyList<string> LastKnownGuests { get; init; } = [];
+
     public SituationDto Situation
     {
         get
@@ -20,7 +23,8 @@ internal sealed class LostMajorityMapper(ClusterState s, View v, StatusDto statu
             var (next, command) = NextStep();
             string?[] sentences = [Cause(), .. down.Count > 0 ? Whereabouts(down) : [], .. Powered(), Consequence(), next];
             var detail = string.Join(' ', sentences.OfType<string>());
-            return new SituationDto(v.Self.Value, Headline(down.ConvertAll(vm => vm.Name)), detail, command, down.Count > 0)
+            List<string> names = [.. down.Select(vm => vm.Name).Union(LastKnownGuests)];
+            return new SituationDto(v.Self.Value, Headline(names), detail, command, names.Count > 0)
                 .About(SituationKind.NoMajority, _missing.Select(member => member.Value));
         }
     }
@@ -37,9 +41,8 @@ internal sealed class LostMajorityMapper(ClusterState s, View v, StatusDto statu
         if (down.Count == 0) return cause;
 
         // The others may have a majority without this member, and may run the guests.
-        var isCertain = s.Config.Hosts.Keys.All(host => host == v.Self || v.Peer(host).Verdict == Verdict.PoweredOff);
-        var (one, several) = isCertain ? ("is down", "are down") : ("may be down", "may be down");
-        return $"{SituationMapper.Count(down, one, several)}, and {cause}";
+        var verb = down.Count == 1 ? "is" : "are";
+        return $"{UnprotectedGuests.List(down)} {(LostMajority.AreOtherHostsOff(s, v) ? verb : "may be")} down, and {cause}";
     }
 
     private string Cause() => _missing switch

@@ -29,6 +29,9 @@ internal sealed class MemberStatusMapper(
         _ => verdict.ToString().ToLowerInvariant(),
     };
 
+    /// <summary>No host checks its own fence devices, so this is what another member has found.</summary>
+    public string? OwnFault { get; init; }
+
     private MemberDto Of(MemberName name)
     {
         var h = s.Host(name);
@@ -88,7 +91,7 @@ internal sealed class MemberStatusMapper(
             return WatchdogStatusMapper.Alone(s, v, host, watchdog) with { Levels = levels, ProvenOffBy = proof };
         var check = v.Protections.GetValueOrDefault(host);
         var failed = FenceRequestStatusMapper.FailureOf(h, readModel) is { } failure ? $"it could not be powered off: {failure}" : null;
-        var fault = FenceReadiness.WhyNot(s, v, host, failed) ?? "";
+        var fault = FenceReadiness.WhyNot(s, v, host, host == v.Self ? failed ?? OwnFault : failed) ?? "";
         // A check from before the fence has read the power as on.
         var isOutdated = !h.IsLiving && v.Now - check?.At > v.SinceLearned(h.LastFenced);
         var checkedAs = isOutdated ? "the host is proven off" : check?.Detail ?? "armed";

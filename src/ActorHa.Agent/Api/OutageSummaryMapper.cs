@@ -67,7 +67,7 @@ internal sealed class OutageSummaryMapper(
                 var alarm = DownGuests.AlarmsOf(refusals, host).First();
                 return ($"It is not being fenced: {alarm.Because}. See:", $"actorha alarm {alarm.Kind?.Name()}");
             case LostHostOutlook.AwaitsWatchdog:
-                var wait = Spans.Of(WatchdogProtection.ExpectedWait(s, host));
+                var wait = Spans.Rounded(WatchdogProtection.ExpectedWait(s, host));
                 return ($"{WhyUnproven(host)} Its watchdog resets it, so the failover follows within {wait}. Please wait.", null);
             case LostHostOutlook.NeedsConfirmation:
                 var advice = $"It may still be running, and waiting will not help unless that changes. Disconnect {host} from power";
@@ -128,7 +128,7 @@ internal sealed class OutageSummaryMapper(
     {
         var recovered = $"The cluster was recovered without {string.Join(" and ", LostMembers.Of(s))}, and nothing can fail over.";
         var wait = PowerOffLifetime.Left(s, v, v.Self);
-        if (wait > TimeSpan.Zero) return ($"{recovered} Guests start in {Spans.Of(wait)}. Please wait.", null);
+        if (wait > TimeSpan.Zero) return ($"{recovered} Guests start in {Spans.Rounded(wait)}. Please wait.", null);
         var next = LostMembers.InOrderOfReplacement(s).First();
         var precaution = s.Config.Witnesses.Contains(next) ? $" Keep {host} off until {next} is replaced." : "";
         return ($"{recovered} Waiting will not help.{precaution} Run on a host:", $"actorha member replace {next}");

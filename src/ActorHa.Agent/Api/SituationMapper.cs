@@ -11,12 +11,12 @@ internal static class SituationMapper
     /// <summary>Null if there is no outage, and while the agent is starting.</summary>
     public static SituationDto? Of(
         DecisionSnapshot now, ClusterReadModel readModel, StatusDto status, Exclusion? exclusion,
-        IReadOnlyDictionary<MemberName, bool> reached)
+        IReadOnlyDictionary<MemberName, bool> reached, IReadOnlyList<string> lastKnownGuests)
     {
         var (s, v) = (now.State, now.View);
         if (exclusion is not null) return Excluded(status, exclusion);
         if (status.Starting) return null;
-        if (!status.Quorate) return new LostMajorityMapper(s, v, status, reached).Situation;
+        if (!status.Quorate) return new LostMajorityMapper(s, v, status, reached) { LastKnownGuests = lastKnownGuests }.Situation;
         return AfterBoot(s, v, status)
             ?? new OutageSummaryMapper(s, v, now.Refusals, readModel, status).Situation
             ?? WithoutProxmoxQuorum(status);

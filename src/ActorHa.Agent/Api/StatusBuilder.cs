@@ -60,6 +60,12 @@ public sealed class StatusBuilder(
     /// <summary>The newest snapshot that a host has of a replicated VM.</summary>
     public Func<MemberName, VmName, ReplicaSnapshot?> SnapshotOn { get; init; } = (_, _) => null;
 
+    /// <summary>The guests that may be down, while the journal has not been read.</summary>
+    public Func<IReadOnlyList<string>> LastKnownGuests { get; init; } = () => [];
+
+    /// <summary>Why another member's check of this host's fence devices has failed; null = none has.</summary>
+    public Func<string?> OwnFenceFault { get; init; } = () => null;
+
     /// <summary>Builds the current status.</summary>
     public StatusDto Build()
     {
@@ -73,6 +79,7 @@ public sealed class StatusBuilder(
         var reached = Reached();
         var advisesRecovery = (now.ReadOnly, exclusion) is (null, null)
             && LostMajority.AdvisesRecovery(s, v, reached.Keys.Where(peer => reached[peer]));
+        var members = new MemberStatusMapper(s, v, readModel, Stores()) { ProxmoxQuorumOn = ProxmoxQuorumOn, OwnFault = OwnFenceFault() };
         var status = new StatusDto(
             Cluster: s.ConfigNumber == 0 ? who.Cluster : s.Config.Name,
             Member: who.Name.Value,
@@ -85,7 +92,7 @@ public sealed class StatusBuilder(
             Maintenance: s.Maintenance is { } m ? new MaintenanceDto(true, readModel.EndOf(m)) : new MaintenanceDto(false),
             Alarms: [.. alarms(now)],
             Refusals: [.. waits, .. history?.Refusals(now.Head.Index) ?? []],
-            Members: [.. new MemberStatusMapper(s, v, readModel, Stores()) { ProxmoxQuorumOn = ProxmoxQuorumOn }.All],
+            Members: [.. members.All],
             Vms: [.. vms.Select(new ReplicationStatusMapper(s, v, SnapshotOn).Add)],
             Beats: Beats(beats()))
         {
@@ -98,7 +105,7 @@ public sealed class StatusBuilder(
             Links = v.Links.Paths.IsEmpty ? null : [.. v.Links.Paths.Select(path => Link(path, v.Links))],
             GivingBack = s.Observation is { } o ? [.. s.Config.Hosts.Keys.Where(o.IsGivingBack).Select(host => host.Value)] : null,
         };
-        if (SituationMapper.Of(now, readModel, status, exclusion, reached) is not { } situation) return status;
+        if (SituationMapper.Of(now, readModel, status, exclusion, reached, LastKnownGuests()) is not { } situation) return status;
         var marked = status.Alarms.Select(alarm => alarm with { Folded = situation.Explains(alarm) });
         return status with { Situation = situation, Alarms = [.. marked] };
     }

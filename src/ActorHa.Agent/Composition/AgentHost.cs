@@ -63,7 +63,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         var vms = new VmModule(_agent);
         var monitors = new MonitorModule(_agent, vms);
         _cluster = new ClusterModule(_agent);
-        _notifications = new NotificationModule(_agent);
+        _notifications = new NotificationModule(_agent, monitors);
         var setup = SetupModule.Register(_agent, _heartbeats);
         DoctorModule.Register(_agent, _cluster, vms);
         HookModule.Register(_agent, _cluster);

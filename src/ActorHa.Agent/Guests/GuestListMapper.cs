@@ -53,8 +53,8 @@ public static class GuestListMapper
             (_, _, { LossSeconds: not null }) => Protected($"a failover {outcome.Reason}"),
             (_, { Replication.Problem: { } problem }, _) => Unprotected(problem, outcome.Fix),
             (_, _, { Target: not null }) => Protected(""),
-            (_, _, { Intended: true }) => (GuestProtection.Ignored, outcome.Reason, null),
-            _ => Unprotected(outcome.Reason, outcome.Fix),
+            (_, _, { Intended: true }) => (GuestProtection.Ignored, AfterFailure(outcome), null),
+            _ => Unprotected(AfterFailure(outcome), outcome.Fix),
         };
         return new(
             vm.Name, guest.Driver, guest.Id, NewGuests.IgnoreEntry(guest), vm.Host, vm.State == VmState.Active, true, protection, reason)
@@ -63,6 +63,9 @@ public static class GuestListMapper
             Fix = fix,
         };
 
+        // The guest runs, so a forecast's "waits for …" alone would read as its present state.
+        static string AfterFailure(VmForecastDto outcome) =>
+            outcome.Reason.StartsWith("waits ", StringComparison.Ordinal) ? $"after a failure of its host it {outcome.Reason}" : outcome.Reason;
         static (GuestProtection, string, string?) Protected(string note) => (GuestProtection.Protected, note, null);
         static (GuestProtection, string, string?) Unprotected(string why, string? fix = null) => (GuestProtection.Unprotected, why, fix);
     }
@@ -83,7 +86,8 @@ public static class GuestListMapper
         var protection = NewGuests.IsIgnored(s.Config, guest) ? GuestProtection.Ignored : GuestProtection.Unprotected;
         var reason = protection == GuestProtection.Ignored ? "" : WhyUnmanaged(s, guest);
         var name = guest.Name.Length > 0 ? guest.Name : guest.Id;
-        return new(name, guest.Driver, guest.Id, NewGuests.IgnoreEntry(guest), host.Value, guest.IsRunning, false, protection, reason);
+        var isRunning = guest.IsRunning && s.Host(host).IsLiving;
+        return new(name, guest.Driver, guest.Id, NewGuests.IgnoreEntry(guest), host.Value, isRunning, false, protection, reason);
     }
 
     private static string WhyUnmanaged(ClusterState s, HostGuest guest)

@@ -9,8 +9,8 @@ public static class HeartbeatAlarms
     private const int MaxLate = 100;
 
     /// <summary>One alarm for each peer that signs its heartbeats with another key, and would otherwise just seem to be down.</summary>
-    public static IEnumerable<AlarmDto> OfKeys(MemberName self, IEnumerable<MemberName> others) =>
-        others.Select(peer => AlarmKind.HeartbeatKey.Raise(
+    public static IEnumerable<AlarmDto> OfKeys(MemberName self, IEnumerable<MemberName> others, ClusterState? s = null) =>
+        others.Where(peer => s is null || !AwaitsNewMachine(s, peer)).Select(peer => AlarmKind.HeartbeatKey.Raise(
             $"heartbeats of {peer} are signed with a different key from that of {self}: "
             + "heartbeat.key-file must be the same on every member",
             $"{self} and {peer}"));
@@ -19,4 +19,8 @@ public static class HeartbeatAlarms
     public static IEnumerable<AlarmDto> OfLate(HeartbeatCounters beats) => beats.Late > MaxLate
         ? [AlarmKind.LateBeats.Raise($"{beats.Late} heartbeats were sent late: the CPUs are overloaded", "heartbeats")]
         : [];
+
+    /// <summary>A member that is being replaced has the old key on purpose, from its boot until it has joined again.</summary>
+    private static bool AwaitsNewMachine(ClusterState s, MemberName peer) =>
+        !s.Agents.ContainsKey(peer) || s.Trust?.Revoked.Contains(peer) == true;
 }

@@ -38,7 +38,8 @@ public sealed class HeartbeatModule : IDisposable
         agent.Jobs.Add("links", links.RunAsync);
         agent.Alarms.Add(() => links.Alarms, AlarmTargets.People | AlarmTargets.Log | AlarmTargets.Peers);
         agent.OnTurn += Router.NoteLoopRan;
-        agent.Alarms.Add(() => HeartbeatAlarms.OfKeys(who.Name, Thread.OtherKeys), AlarmTargets.People | AlarmTargets.Log);
+        agent.Alarms.Add(
+            () => HeartbeatAlarms.OfKeys(who.Name, Thread.OtherKeys, agent.ReadModel.Confirmed), AlarmTargets.People | AlarmTargets.Log);
         agent.Alarms.Add(() => HeartbeatAlarms.OfLate(Thread.Counters));
     }
 

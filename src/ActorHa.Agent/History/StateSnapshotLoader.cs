@@ -23,7 +23,7 @@ public sealed class StateSnapshotLoader(HistoryDatabase database, ClusterReadMod
             using var connection = database.Open();
             if (ArchivedClusterState.Newest(connection) is not var (head, state)) return null;
             readModel.Recall(Entries(connection, head.Lineage, state));
-            return new SnapshotOffered(head, state);
+            return new SnapshotOffered(head, state) { FoundedWith = FirstVersion(connection, head.Lineage) };
         }
         catch (Exception e) // The snapshot is damaged, missing or of another version. The agent reads the journal instead.
         {
@@ -38,6 +38,12 @@ public sealed class StateSnapshotLoader(HistoryDatabase database, ClusterReadMod
         foreach (var index in ReferencedIndexes(state).Where(i => i > 0).Distinct())
             if (NewestEntry(connection, generation, index) is { } entry) yield return JournalCodec.Decode(entry);
     }
+
+    /// <summary>The founder's agent records its start in one of the first entries.</summary>
+    private static Version? FirstVersion(DbConnection connection, long generation) => Enumerable.Range(1, 10)
+        .Select(index => NewestEntry(connection, generation, index)).OfType<byte[]>()
+        .SelectMany(entry => JournalCodec.Decode(entry).Events.OfType<AgentStarted>())
+        .Min(started => started.Run.Version);
 
     /// <summary>Also searches earlier generations, because a generation's archive lacks the entries deleted before it began.</summary>
     private static byte[]? NewestEntry(DbConnection connection, long generation, long index)

@@ -18,6 +18,9 @@ public enum AlarmTargets
     /// <summary>The other members, which show it as well.</summary>
     Peers = 8,
 
+    /// <summary>No target, but a mark: the source has the alarms of other members.</summary>
+    FromPeers = 16,
+
     /// <summary>The usual targets.</summary>
     People = Status | Notifications,
 }
@@ -37,4 +40,9 @@ public sealed class AlarmRegistry
     /// <summary>The current alarms for a target, each once: a member may report what others also see of it.</summary>
     public IEnumerable<AlarmDto> For(AlarmTargets target) =>
         _sources.Where(source => source.Targets.HasFlag(target)).SelectMany(source => source.Read()).Distinct();
+
+    /// <summary>The same without the alarms of other members.</summary>
+    public IEnumerable<AlarmDto> OwnFor(AlarmTargets target) => _sources
+        .Where(source => source.Targets.HasFlag(target) && !source.Targets.HasFlag(AlarmTargets.FromPeers))
+        .SelectMany(source => source.Read());
 }

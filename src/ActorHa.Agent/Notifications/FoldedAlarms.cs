@@ -27,6 +27,24 @@ public sealed class FoldedAlarms
         return isOfOneHost ? [.. alarms, FailoverReporter.KeyOfLost(new(situation.Host))] : [.. alarms];
     }
 
+    /// <summary>See <see cref="NotificationItem.IsOfDownGuests"/>. A member without a majority reports no guest as down.</summary>
+    public static bool IsOfDownGuests(AlarmDto alarm, SituationDto? situation)
+    {
+        if (situation is not { AreGuestsDown: true } || SituationKinds.Named(situation.Kind) == SituationKind.NoMajority) return false;
+        return situation.Explains(alarm) || AlarmKinds.Named(alarm.Name) == AlarmKind.VmWaits;
+    }
+
+    /// <summary>As <see cref="Holds"/>. For people, "mail is down" also stands for the alarms that state its cause.</summary>
+    public bool HoldsFromPeople(NotificationItem alarm, TimeSpan age, IReadOnlyList<NotifiedItem> told, TimeSpan now, DateTimeOffset wall)
+    {
+        if (!alarm.IsOfDownGuests || !told.Any(TellsOfThisOutage)) return Holds(alarm, age, told, now, wall);
+        _lastHeld[alarm.Key] = now;
+        return true;
+
+        bool TellsOfThisOutage(NotifiedItem sent) =>
+            sent.Item.Name == NotificationNames.VmDown && wall - sent.At < PastEventFor && wall - sent.At < age + UnsentCauseFor;
+    }
+
     /// <summary>Whether an alarm that was not notified yet must wait.</summary>
     /// <param name="alarm">The alarm.</param>
     /// <param name="age">For how long it has been reported.</param>
@@ -47,6 +65,9 @@ public sealed class FoldedAlarms
         }
     }
 
-    /// <summary>The alarm with this key has ended.</summary>
-    public void Forget(string key) => _lastHeld.Remove(key);
+    /// <summary>Only the alarms with these keys are still active.</summary>
+    public void ForgetAllBut(IEnumerable<string> keys)
+    {
+        foreach (var ended in _lastHeld.Keys.Except(keys).ToList()) _lastHeld.Remove(ended);
+    }
 }

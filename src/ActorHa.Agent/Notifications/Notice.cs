@@ -19,6 +19,14 @@ public sealed record Notice(string Id, string Cluster, string Member, Notificati
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Situation { get; init; }
 
+    /// <summary>For a message to people about alarms, what the body has in place of <see cref="Text"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Lines { get; init; }
+
+    /// <summary>The channels for which it is to be queued.</summary>
+    [JsonIgnore]
+    public Audience Audience { get; init; }
+
     /// <summary>The same for all notifications of one alarm or one failover.</summary>
     public string? Topic { get; init; }
 

@@ -1,9 +1,7 @@
-using System.Collections.Immutable;
 using ActorHa.Agent.Quorum;
 using ActorHa.Agent.Clustering;
 using ActorHa.Agent.Watching;
 using ActorHa.Core;
-using ActorHa.Ports.Api;
 using Akka.Actor;
 using Akka.Cluster.Tools.Singleton;
 
@@ -28,21 +26,17 @@ public sealed class NotificationCoordinator : IClusterService
     private static readonly TimeSpan DeputyAfter = Every * 2;
 
     private const string ReporterName = "notices-messenger";
-    private const int MaxOutages = 100;
-    private const int MaxAlarm = 1000;
     private readonly MemberName _self;
     private readonly ClusterReadModel _readModel;
-    private readonly Func<IEnumerable<AlarmDto>> _alarms;
+    private readonly LastKnownSite _site;
+    private readonly NotificationReporter _reporter;
     private readonly NotificationOutbox _outbox;
     private readonly TimeProvider _time;
     private readonly NotificationScheduler _scheduler;
     private readonly OutboxCopies _copies;
-    private readonly List<NotificationItem> _outages = [];
     private readonly Dictionary<string, IActorRef> _reporters = [];
     private readonly Lock _lock = new();
     private readonly long _began;
-    private FailoverReporter? _failovers;
-    private long _read;
     private Action<NotificationReport>? _report;
     private MemberName? _sender;
     private TimeSpan _heard;
@@ -56,14 +50,15 @@ public sealed class NotificationCoordinator : IClusterService
     /// <param name="self">This member.</param>
     /// <param name="cluster">The member's cluster.</param>
     /// <param name="readModel">The journal's state and entries.</param>
-    /// <param name="alarms">This member's alarms.</param>
+    /// <param name="site">The channels.</param>
+    /// <param name="reporter">Makes this member's reports.</param>
     /// <param name="outbox">Where notifications go.</param>
     /// <param name="time">The clock.</param>
     public NotificationCoordinator(
-        MemberName self, string cluster, ClusterReadModel readModel, Func<IEnumerable<AlarmDto>> alarms, NotificationOutbox outbox,
-        TimeProvider time)
+        MemberName self, string cluster, ClusterReadModel readModel, LastKnownSite site, NotificationReporter reporter,
+        NotificationOutbox outbox, TimeProvider time)
     {
-        (_self, _readModel, _alarms, _outbox, _time) = (self, readModel, alarms, outbox, time);
+        (_self, _readModel, _site, _reporter, _outbox, _time) = (self, readModel, site, reporter, outbox, time);
         _scheduler = new NotificationScheduler(cluster, self.Value);
         _copies = new OutboxCopies(self.Value);
         _restored = [.. outbox.Queued.Select(queued => queued.Key())];
@@ -98,9 +93,6 @@ public sealed class NotificationCoordinator : IClusterService
 
     private bool IsDeputy => Deputy == _self && Now - _heard >= DeputyAfter;
 
-    private ImmutableSortedDictionary<string, NotifyConfig> ConfiguredChannels =>
-        _readModel.Now?.State.Config.Notify ?? ImmutableSortedDictionary<string, NotifyConfig>.Empty;
-
     /// <inheritdoc/>
     public void StartActors(ClusterContext context)
     {
@@ -130,13 +122,16 @@ public sealed class NotificationCoordinator : IClusterService
     }
 
     /// <summary>Reports and sends until cancelled.</summary>
-    public Task RunAsync(CancellationToken cancel)
+    /// <param name="afterTurn">Gets <see cref="Told"/> after each turn.</param>
+    /// <param name="cancel">Ends it.</param>
+    public Task RunAsync(Action<IReadOnlyList<NotifiedItem>> afterTurn, CancellationToken cancel)
     {
         return PeriodicLoop.RunAsync(Every, _time, TurnAndSend, cancel, atOnce: false);
 
         void TurnAndSend()
         {
             Turn();
+            afterTurn(Told);
             // Not awaited: a slow channel would delay the next report.
             _ = SendAsync(cancel);
         }
@@ -145,25 +140,21 @@ public sealed class NotificationCoordinator : IClusterService
     /// <summary>Reports once, or queues what is due if this member sends.</summary>
     public void Turn()
     {
-        if (_readModel.Now is null) return;
-        var outages = ReadJournal();
-        var channels = ConfiguredChannels;
+        if (_reporter.Report(Told) is not { } own) return;
         lock (_lock)
         {
-            var (now, told) = (Now, _scheduler.Told);
-            _outages.AddRange(outages);
-            _outages.RemoveAll(outage => channels.IsEmpty || told.Any(one => one.Item.Key == outage.Key));
-            _outages.RemoveRange(0, Math.Max(0, _outages.Count - MaxOutages));
-            var report = new NotificationReport(_self.Value, [.. Alarms(told), .. _outages], told) { IsRestored = _isRestored };
+            var now = Now;
+            var report = own with { Told = _scheduler.Told, IsRestored = _isRestored };
+            _scheduler.Take(report, now);
             if (_senderSince is null && now - _heard < Unheard && !IsDeputy)
             {
+                _scheduler.Watch(now);
                 if (!_senderKeepsCopies) _outbox.Put(_copies.TakeOver(now));
                 _report?.Invoke(report with { Outboxes = _copies.Share(_outbox.Queued) });
                 return;
             }
-            _scheduler.Take(report, now);
             var isLearning = now - _senderSince < Learning;
-            if (!channels.IsEmpty && !isLearning) QueueWhatIsDue(channels.Keys, now);
+            if (_site.Channels is { Count: > 0 } channels && !isLearning) QueueWhatIsDue(channels, now);
             if (_senderSince is not null) return;
             // This member keeps reporting, or it would never learn that there is a sender again. That one must learn what was just queued.
             _report?.Invoke(
@@ -171,64 +162,32 @@ public sealed class NotificationCoordinator : IClusterService
         }
     }
 
-    /// <summary>Gives the status's headline during an outage.</summary>
-    public Func<SituationDto?> Situation { get; set; } = () => null;
-
     /// <summary>Delivers what is due in the outbox.</summary>
     public async Task SendAsync(CancellationToken cancel)
     {
-        // Until the journal is read, no channel is known, and the outbox would drop everything.
-        if (_readModel.First is null) return;
+        // While no channel is known, the outbox would drop everything.
+        if (_site.Channels is not { } channels) return;
         lock (_lock)
             if (_restored is not null) return;
         var before = _outbox.Waiting;
-        await _outbox.SendAsync(ConfiguredChannels, cancel);
+        await _outbox.SendAsync(channels, cancel);
         lock (_lock)
             if (_outbox.Waiting != before) Announce();
     }
 
-    private void QueueWhatIsDue(IEnumerable<string> channels, TimeSpan now)
+    private void QueueWhatIsDue(IReadOnlyDictionary<string, NotifyConfig> channels, TimeSpan now)
     {
         DropTakenOver();
-        var (orphans, notices) = (_copies.TakeOver(now), _scheduler.Step(now, _time.GetUtcNow()));
+        var (orphans, notices) = (_copies.TakeOver(now), _scheduler.Step(now, _time.GetUtcNow(), _reporter.Situation));
         _outbox.Put(orphans);
-        var situation = notices.Count > 0 ? Situation()?.Text : null;
-        _outbox.Put([.. notices.Select(notice => notice with { Situation = situation })], channels);
+        _outbox.Put(
+        [
+            .. from notice in notices
+               from channel in channels
+               where notice.IsFor(Audiences.Of(channel.Value))
+               select new QueuedNotification(channel.Key, notice),
+        ]);
         if (orphans.Count + notices.Count > 0) Announce();
-    }
-
-    private IReadOnlyList<NotificationItem> ReadJournal()
-    {
-        if (_readModel.First is not { ReadOnly: null } first) return [];
-        // Other members have reported what happened before this agent started.
-        if (_failovers is null) (_failovers, _read) = (new FailoverReporter(first.State), first.Head.Index);
-        var now = _readModel.Now!;
-        var entries = _readModel.Entries(_read, ClusterReadModel.EntriesKept).Select(learned => learned.Entry);
-        _read = now.Head.Index;
-        var seen = new OutageView(
-            DownGuests.NeedingAPerson(now.State, now.View, now.Refusals),
-            host => now.View.Peer(host).IsHeard,
-            key => Told.Any(told => told.Item.Key == key));
-        return _failovers.Read([.. entries.Where(entry => entry.Index <= _read)], now.State, _time.GetUtcNow(), seen);
-    }
-
-    /// <summary>An alarm that was notified before a procedure began is still reported, or it would be called resolved.</summary>
-    private IEnumerable<NotificationItem> Alarms(IReadOnlyList<NotifiedItem> told)
-    {
-        var now = _readModel.Now!;
-        var expected = new ExpectedAlarms(now.State, now.View, _readModel);
-        // The status is built only while there is an alarm.
-        var situation = new Lazy<SituationDto?>(Situation);
-        return
-            from alarm in _alarms()
-            let key = $"alarm/{AlarmIdentity.KeyOf(alarm)}"
-            where !expected.Has(alarm) || told.Any(one => one.Item.Key == key)
-            let text = PlainText.Short(alarm.Because, MaxAlarm)
-            select new NotificationItem(key, alarm.Name, text, Lasts: true)
-            {
-                Subject = alarm.Subject,
-                FollowsFrom = FoldedAlarms.CauseOf(alarm, situation.Value),
-            };
     }
 
     /// <summary>

@@ -1,3 +1,5 @@
+using ActorHa.Core;
+
 namespace ActorHa.Agent.Notifications;
 
 // These records go between members. Members of 0.2.0 know only the positional fields, and ignore the others.
@@ -19,13 +21,40 @@ public sealed record NotificationItem(string Key, string Name, string Text, bool
     /// For an alarm that only follows from another cause: how the keys of the items that tell of that cause begin. Null for any other.
     /// </summary>
     public IReadOnlyList<string>? FollowsFrom { get; init; }
+
+    /// <summary>It is another member's alarm, so the reporter cannot know when it ends.</summary>
+    public bool IsRelayed { get; init; }
+
+    /// <summary>Guests are down, and this alarm says no more than the headline about them.</summary>
+    public bool IsOfDownGuests { get; init; }
+
+    /// <summary>People are to be told at once, whatever its kind.</summary>
+    public bool IsUrgent { get; init; }
 }
 
 /// <summary>Records that notifications were queued for an item.</summary>
 /// <param name="Item">The alarm or event.</param>
 /// <param name="At">The time of the first notification.</param>
 /// <param name="Times">The number of notifications.</param>
-public sealed record NotifiedItem(NotificationItem Item, DateTimeOffset At, int Times);
+public sealed record NotifiedItem(NotificationItem Item, DateTimeOffset At, int Times)
+{
+    private const string OfPeople = "people/";
+
+    /// <summary>For an alarm, the members that have raised it; null from a member before 0.8.0.</summary>
+    public IReadOnlyList<string>? SeenBy { get; init; }
+
+    /// <summary>
+    /// An alarm that people were told of, in the form in which it goes between members. Those before 0.8.0 take it for a past event, so
+    /// they keep it and send nothing for it.
+    /// </summary>
+    internal NotifiedItem AsToldToPeople() =>
+        this with { Item = Item with { Key = OfPeople + Item.Key, Text = PlainText.Short(Item.Text), Lasts = false, FollowsFrom = null } };
+
+    /// <summary>The reverse; null for any other item.</summary>
+    internal NotifiedItem? ToPeople() => Item.Key.StartsWith(OfPeople, StringComparison.Ordinal)
+        ? this with { Item = Item with { Key = Item.Key[OfPeople.Length..], Lasts = true } }
+        : null;
+}
 
 /// <summary>A notification that one channel has not accepted yet.</summary>
 /// <param name="Target">Name in <c>cluster.notify</c>.</param>
@@ -51,6 +80,18 @@ public sealed record NotificationReport(string Member, IReadOnlyList<Notificatio
 
     /// <summary>The member's own outbox, and its copies of those of others.</summary>
     public IReadOnlyList<OutboxCopy>? Outboxes { get; init; }
+
+    /// <summary>The member has no majority or has just started, so an alarm that it lacks may still be active.</summary>
+    public bool IsUnsure { get; init; }
+
+    /// <summary>The configured members; null from a member before 0.8.0.</summary>
+    public IReadOnlyList<string>? Members { get; init; }
+
+    /// <summary>Those of them that it does not hear.</summary>
+    public IReadOnlyList<string>? Unheard { get; init; }
+
+    /// <summary>Whether an alarm that it lacks has ended. A member before 0.8.0 shows a lost majority only by that alarm.</summary>
+    internal bool KnowsAlarms() => !IsUnsure && !Items.Any(item => item.Name == AlarmKind.NotQuorate.Name());
 }
 
 /// <summary>The sending member's answer to a report.</summary>

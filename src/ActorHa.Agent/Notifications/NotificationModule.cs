@@ -2,6 +2,7 @@ using ActorHa.Agent.Composition;
 using ActorHa.Agent.Modules;
 using ActorHa.Agent.Notifications.Channels;
 using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Watching;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
@@ -23,26 +24,32 @@ public sealed class NotificationModule : IDisposable
     private readonly ClusterReadModel _readModel;
     private readonly NotificationSender _sender;
     private readonly NotificationOutbox _outbox;
+    private readonly NotificationReporter _reporter;
     private readonly NotificationCoordinator _coordinator;
     private readonly SentNotificationsFile _notified;
     private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>Registers the module.</summary>
-    public NotificationModule(AgentContext agent)
+    public NotificationModule(AgentContext agent, MonitorModule monitors)
     {
         (_who, _readModel) = (agent.Who, agent.ReadModel);
-        var localMail = new LocalMailChannel(_who.Name, _readModel);
+        Site = new(agent.Settings.StateDir, _readModel);
+        var localMail = new LocalMailChannel(_who, _readModel, Site);
         _sender = new(agent.Parts.Secrets ?? new SecretStore(agent.Settings), TimeProvider.System) { LocalMail = localMail };
         _outbox =
             new NotificationOutbox(agent.Settings.StateDir, _sender.SendAsync, TimeProvider.System, agent.Logs.CreateLogger("notices"));
         IEnumerable<AlarmDto> Current() => _readModel.Now is null ? [] : agent.Alarms.For(AlarmTargets.Notifications);
-        _coordinator = new NotificationCoordinator(_who.Name, _who.Cluster, _readModel, Current, _outbox, TimeProvider.System);
+        _reporter = new(_who.Name, _readModel, Site, Current, TimeProvider.System) { IsRelayed = monitors.PeerAlarms.IsRelayed };
+        _coordinator = new NotificationCoordinator(_who.Name, _who.Cluster, _readModel, Site, _reporter, _outbox, TimeProvider.System);
         _notified = new SentNotificationsFile(agent.Settings.StateDir, TimeProvider.System);
-        _coordinator.Restore(_notified.Take());
+        _coordinator.Restore(_notified.Read());
         agent.ClusterServices.AddRange([_coordinator, localMail.Service]);
-        agent.Jobs.Add("notifications", _coordinator.RunAsync);
+        agent.Jobs.Add("notifications", stop => _coordinator.RunAsync(_notified.Save, stop));
         agent.Alarms.Add(() => Failing.Concat(Rejected));
     }
+
+    /// <summary>What this member knows of the site before it has read the journal.</summary>
+    public LastKnownSite Site { get; }
 
     private IEnumerable<AlarmDto> Failing => _outbox.Refusing.Where(r => r.For > AlarmAfter).Select(r => AlarmKind.NobodyIsTold.Raise(
         $"notifications to {r.Target} have been failing for {r.For.TotalMinutes:0} min ({_outbox.Waiting} queued): {r.Why}", r.Target));
@@ -54,14 +61,14 @@ public sealed class NotificationModule : IDisposable
             $"{rejected.Target} ({rejected.Recipient.Address})");
 
     /// <summary>Lets notifications begin with the same sentences as the status, and holds back the alarms that those explain.</summary>
-    public void BeginWith(Func<SituationDto?> situation) => _coordinator.Situation = situation;
+    public void BeginWith(Func<SituationDto?> situation) => _reporter.Situation = situation;
 
     /// <summary>Sends a notification to every channel at once, bypassing the outbox.</summary>
     public async Task<CommandResult> TestAsync(NotifyTestCommand command)
     {
-        var channels = _readModel.Now?.State.Config.Notify;
+        var channels = Site.Channels;
         if (channels is null) return new CommandResult(false, "the journal has not been read yet");
-        if (channels.IsEmpty) return new CommandResult(false, "no notification channel is configured: cluster.notify is empty");
+        if (channels.Count == 0) return new CommandResult(false, "no notification channel is configured: cluster.notify is empty");
         var text = $"{command.Operator} is testing notifications from {_who.Name}";
         var notice = NoticeOfNow(NotificationKind.Test, NotificationNames.Test, text);
         var said = await Task.WhenAll(channels.Select(channel => TryAsync(channel.Key, channel.Value, notice)));

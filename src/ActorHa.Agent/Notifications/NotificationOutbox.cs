@@ -121,7 +121,7 @@ public sealed class NotificationOutbox
     {
         try
         {
-            while (Next(to, attempts) is { Count: > 0 } batch)
+            while (Next(to, attempts, Audiences.Of(channel)) is { Count: > 0 } batch)
             {
                 var notice = NotificationRateLimiter.Summarise([.. batch.Select(queued => queued.Notice)]);
                 using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -145,9 +145,14 @@ public sealed class NotificationOutbox
         }
     }
 
-    private IReadOnlyList<QueuedNotification> Next(Destination to, Attempts attempts)
+    /// <summary>The scheduler has limited what people get, so none of that waits here.</summary>
+    private IReadOnlyList<QueuedNotification> Next(Destination to, Attempts attempts, Audience audience)
     {
-        lock (_lock) return attempts.Storm.Next(_queued.Where(queued => Destination.Of(queued) == to), Now);
+        lock (_lock)
+        {
+            var waiting = _queued.FindAll(queued => Destination.Of(queued) == to);
+            return audience == Audience.People ? NotificationRateLimiter.AtOnce(waiting) : attempts.Storm.Next(waiting, Now);
+        }
     }
 
     private void Accepted(Attempts attempts, IReadOnlyList<QueuedNotification> batch, IReadOnlyList<RefusedRecipient> refused)

@@ -1,7 +1,7 @@
 namespace ActorHa.Agent.Notifications;
 
 /// <summary>
-/// Limits the messages to one channel: a few go out singly and at once, and what comes beyond them is sent as a summary every few minutes.
+/// Limits the messages to a program: a few go out singly and at once, and what comes beyond them is sent as a summary every few minutes.
 /// Alarms and news of VMs are counted apart, so that a storm of alarms never delays a failover's notification. That a VM is down
 /// is never delayed. Pure.
 /// </summary>
@@ -22,11 +22,11 @@ public sealed class NotificationRateLimiter
     /// <param name="now">Monotonic time.</param>
     public IReadOnlyList<QueuedNotification> Next(IEnumerable<QueuedNotification> waiting, TimeSpan now)
     {
-        _sent.RemoveAll(sent => now - sent.At >= Window);
+        ForgetOld(now);
         var groups = waiting.ToLookup(queued => IsOfVms(queued.Notice));
         var ofVms = groups[true].ToList();
         // Older news of VMs goes first, or "recovered" could be the last word on a VM that is down.
-        if (ofVms.Exists(queued => queued.Notice.Name == NotificationNames.VmDown)) return ofVms.Count <= Burst ? [ofVms[0]] : ofVms;
+        if (ofVms.Exists(queued => queued.Notice.Name == NotificationNames.VmDown)) return AtOnce(ofVms);
         foreach (var group in groups)
         {
             var recent = _sent.Where(sent => sent.OfVms == group.Key).Select(sent => sent.At).ToList();
@@ -36,8 +36,16 @@ public sealed class NotificationRateLimiter
         return [];
     }
 
+    /// <summary>The same for notifications that may not wait: the oldest, or all of them if they are many.</summary>
+    public static IReadOnlyList<QueuedNotification> AtOnce(List<QueuedNotification> waiting) =>
+        waiting.Count <= Burst ? [.. waiting.Take(1)] : waiting;
+
     /// <summary>The channel has accepted what <see cref="Next"/> chose.</summary>
-    public void Sent(IReadOnlyList<QueuedNotification> batch, TimeSpan now) => _sent.Add((IsOfVms(batch[0].Notice), now));
+    public void Sent(IReadOnlyList<QueuedNotification> batch, TimeSpan now)
+    {
+        ForgetOld(now);
+        _sent.Add((IsOfVms(batch[0].Notice), now));
+    }
 
     /// <summary>One notification for several, oldest first. It lists the latest state of each topic, bad news first.</summary>
     public static Notice Summarise(IReadOnlyList<Notice> notices)
@@ -60,6 +68,8 @@ public sealed class NotificationRateLimiter
             Situation = last.Situation,
         };
     }
+
+    private void ForgetOld(TimeSpan now) => _sent.RemoveAll(sent => now - sent.At >= Window);
 
     private static bool IsBad(Notice notice) => notice.Kind is NotificationKind.Alarm or NotificationKind.Repeat;
 

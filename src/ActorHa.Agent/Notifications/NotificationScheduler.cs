@@ -1,110 +1,153 @@
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+
 namespace ActorHa.Agent.Notifications;
 
 /// <summary>
-/// Turns the members' reports into notifications. Each item is notified once, however many members report it. An active alarm is repeated
-/// at growing intervals, and resolved when no member reports it. One member's scheduler works for all, and the others track it so that
-/// they can take over. This class is pure: the caller supplies the time.
+/// Turns the members' reports into notifications. Each item is notified once, however many members report it. Programs get one
+/// notification for each alarm, and people get what <see cref="PeopleSchedule"/> says. One member's scheduler works for all, and the others
+/// track it so that they can take over. This class is pure: the caller supplies the time.
 /// </summary>
-public sealed class NotificationScheduler(string cluster, string member)
+public sealed class NotificationScheduler
 {
-    /// <summary>A report expires after this time, and an alarm is resolved when no valid report has had it for the same time.</summary>
+    /// <summary>An alarm is resolved when it is known to have been over for this time.</summary>
+    internal static readonly TimeSpan EndsAfter = TimeSpan.FromSeconds(30);
+
     private static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(30);
 
-    /// <summary>An alarm that ends within this time is not notified.</summary>
+    /// <summary>An alarm that ends within this time is not notified to programs.</summary>
     private static readonly TimeSpan MinAlarmAge = TimeSpan.FromSeconds(10);
 
-    /// <summary>The times after its first notification at which an active alarm is repeated.</summary>
-    private static readonly TimeSpan[] RepeatAfter =
-        [.. new[] { 1, 4, 24, 48, 72, 96, 120, 144, 168 }.Select(hours => TimeSpan.FromHours(hours))];
-
     private const int MaxPastEvents = 200;
+    private readonly string _cluster, _member;
     private readonly Dictionary<string, (NotificationReport Report, TimeSpan At)> _reports = [];
+
+    /// <summary>Since when each item has been reported to this scheduler while it was the one that works.</summary>
     private readonly Dictionary<string, TimeSpan> _since = [];
-    private readonly Dictionary<string, TimeSpan> _gone = [];
-    private readonly Dictionary<string, NotifiedItem> _notified = [];
+
+    /// <summary>The alarms that programs were told of, and the past events that everybody was told of.</summary>
+    private readonly NotifiedItems _notified = new();
+
     private readonly FoldedAlarms _folded = new();
+    private readonly AlarmHistory _history = new();
+    private readonly PeopleSchedule _people;
+
+    /// <param name="cluster">The cluster's name.</param>
+    /// <param name="member">This member.</param>
+    public NotificationScheduler(string cluster, string member) => (_cluster, _member, _people) = (cluster, member, new(_history));
 
     /// <summary>The items that were notified, and are not known to have ended.</summary>
-    public IReadOnlyList<NotifiedItem> Told => [.. _notified.Values];
+    public IReadOnlyList<NotifiedItem> Told => [.. _notified.All, .. _people.Told.All.Select(told => told.AsToldToPeople())];
 
-    /// <summary>Stores a member's newest report.</summary>
-    public void Take(NotificationReport report, TimeSpan now) => _reports[report.Member] = (report, now);
+    /// <summary>Stores a member's newest report. A member that was cut off may have told people of something by itself.</summary>
+    public void Take(NotificationReport report, TimeSpan now)
+    {
+        _reports[report.Member] = (report, now);
+        Learn(report.Told.Where(told => told.ToPeople() is not null));
+    }
 
     /// <summary>Merges what another scheduler has notified, when this one takes over.</summary>
     public void Learn(IEnumerable<NotifiedItem> notified)
     {
         foreach (var item in notified)
-            if (!_notified.TryGetValue(item.Item.Key, out var known) || known.Times < item.Times) _notified[item.Item.Key] = item;
+        {
+            if (item.ToPeople() is { } toPeople) _people.Told.Learn(toPeople);
+            else _notified.Learn(item);
+        }
     }
 
     /// <summary>Replaces the notified items with those of the active scheduler.</summary>
     public void Follow(IEnumerable<NotifiedItem> notified)
     {
         _notified.Clear();
+        _people.Told.Clear();
         Learn(notified);
+    }
+
+    /// <summary>Notes which alarms are active, so that their times count if this member sends later. Returns all items.</summary>
+    public IReadOnlyDictionary<string, NotificationItem> Watch(TimeSpan now)
+    {
+        var fresh = _reports.Values.Where(r => now - r.At < ReportLifetime).Select(r => r.Report).ToList();
+        var reported = new Dictionary<string, NotificationItem>();
+        // A member that knows an alarm's cause has the last word on it.
+        foreach (var item in fresh.SelectMany(r => r.Items).OrderBy(item => item.FollowsFrom is not null)) reported[item.Key] = item;
+        _history.Follow(fresh, reported, [.. _notified.All.Where(told => told.Item.Lasts), .. _people.Told.All], now);
+        return reported;
     }
 
     /// <summary>Returns the notifications that are due.</summary>
     /// <param name="now">Monotonic time.</param>
     /// <param name="wall">The wall clock.</param>
-    public IReadOnlyList<Notice> Step(TimeSpan now, DateTimeOffset wall)
+    /// <param name="situation">Gives the status's headline during an outage. It is asked only if something is due.</param>
+    public IReadOnlyList<Notice> Step(TimeSpan now, DateTimeOffset wall, Func<SituationDto?>? situation = null)
     {
-        var fresh = _reports.Values.Where(r => now - r.At < ReportLifetime).ToList();
-        var known = new Dictionary<string, NotificationItem>();
-        // A member that knows an alarm's cause has the last word on it.
-        foreach (var item in fresh.SelectMany(r => r.Report.Items).OrderBy(item => item.FollowsFrom is not null)) known[item.Key] = item;
-        foreach (var gone in _since.Keys.Where(k => !known.ContainsKey(k)).ToList())
-        {
-            _since.Remove(gone);
-            _folded.Forget(gone);
-        }
+        var reported = Watch(now);
+        var headline = new Lazy<SituationDto?>(situation ?? (() => null));
+        List<Notice> notices = [.. Reported(reported, now, wall), .. Ended(wall), .. ToPeople(now, wall, headline)];
+        NoteReporters(_notified);
+        NoteReporters(_people.Told);
+        return notices.ConvertAll(notice => notice with { Situation = headline.Value?.Text });
+    }
 
-        var notices = new List<Notice>();
-        foreach (var item in known.Values.OrderBy(i => i.Lasts).ThenBy(i => i.Key, StringComparer.Ordinal))
+    private IEnumerable<Notice> Reported(IReadOnlyDictionary<string, NotificationItem> reported, TimeSpan now, DateTimeOffset wall)
+    {
+        foreach (var gone in _since.Keys.Except(reported.Keys).ToList()) _since.Remove(gone);
+        _folded.ForgetAllBut(reported.Keys);
+        foreach (var item in reported.Values.OrderBy(i => i.Lasts).ThenBy(i => i.Key, StringComparer.Ordinal))
         {
-            _gone.Remove(item.Key);
             _since.TryAdd(item.Key, now);
-            if (KindNow(item, now, wall) is { } kind) notices.Add(Tell(item, kind, wall));
+            if (KindNow(item, now, wall) is { } kind) yield return Tell(item, kind, wall);
         }
-        notices.AddRange(Ended(known, fresh.Count, now, wall));
-        return notices;
     }
 
     private NotificationKind? KindNow(NotificationItem item, TimeSpan now, DateTimeOffset wall)
     {
-        if (!_notified.TryGetValue(item.Key, out var notified))
-        {
-            if (!item.Lasts) return item.Name == NotificationNames.VmDown ? NotificationKind.Alarm : NotificationKind.Recovery;
-            var age = now - _since[item.Key];
-            var isHeld = _folded.Holds(item, age, _notified.Values, now, wall);
-            return age >= MinAlarmAge && !isHeld ? NotificationKind.Alarm : null;
-        }
-        var isDue = item.Lasts && notified.Times <= RepeatAfter.Length && wall - notified.At >= RepeatAfter[notified.Times - 1];
-        return isDue ? NotificationKind.Repeat : null;
+        if (_notified.Find(item.Key) is { } notified) return item.Lasts && Reminders.IsDue(notified, wall) ? NotificationKind.Repeat : null;
+        if (!item.Lasts) return item.Name == NotificationNames.VmDown ? NotificationKind.Alarm : NotificationKind.Recovery;
+        var age = now - _since[item.Key];
+        var isHeld = _folded.Holds(item, age, _notified.All, now, wall);
+        return age >= MinAlarmAge && !isHeld ? NotificationKind.Alarm : null;
     }
 
-    private IEnumerable<Notice> Ended(Dictionary<string, NotificationItem> known, int reporting, TimeSpan now, DateTimeOffset wall)
+    private IEnumerable<Notice> Ended(DateTimeOffset wall)
     {
-        foreach (var notified in _notified.Values.Where(t => !known.ContainsKey(t.Item.Key)).ToList())
+        var byKind = _notified.All.ToLookup(told => told.Item.Lasts);
+        foreach (var notified in byKind[true].Where(told => _history[told.Item.Key].EndedFor >= EndsAfter))
         {
-            // A past event stays in the list, so that it is not notified again. The oldest are dropped below.
-            if (!notified.Item.Lasts) continue;
-            if (reporting == 0) continue;
-            if (_gone.TryAdd(notified.Item.Key, now) || now - _gone[notified.Item.Key] < ReportLifetime) continue;
-            _gone.Remove(notified.Item.Key);
-            _notified.Remove(notified.Item.Key);
+            _notified.End(notified.Item.Key, wall);
             yield return Resolved(notified, wall);
         }
-        var happened = _notified.Values.Where(t => !t.Item.Lasts).OrderByDescending(t => t.At);
-        foreach (var old in happened.Skip(MaxPastEvents).ToList()) _notified.Remove(old.Item.Key);
+
+        // A past event stays in the list, so that it is not notified again.
+        foreach (var old in byKind[false].OrderByDescending(told => told.At).Skip(MaxPastEvents)) _notified.Remove(old.Item.Key);
+    }
+
+    private IEnumerable<Notice> ToPeople(TimeSpan now, DateTimeOffset wall, Lazy<SituationDto?> situation)
+    {
+        if (_people.TakeEnded(wall) is [_, ..] ended)
+            yield return Make(AlarmDigest.OfEnded(ended, _people.Told.All.Count), NotificationKind.End, wall);
+        if (_people.Due(_notified.All.Where(told => !told.Item.Lasts), now, wall) is [_, ..] due)
+        {
+            var digest = AlarmDigest.OfOpen(due, situation.Value);
+            _people.NoteTold(due, digest.Headline, wall);
+            yield return Make(digest, NotificationKind.Alarm, wall);
+        }
+        if (_people.TakeReminder(wall) is [_, ..] open)
+            yield return Make(AlarmDigest.OfOpen(open, situation.Value), NotificationKind.Repeat, wall);
+    }
+
+    /// <summary>A member that takes over must know whose word can end each alarm.</summary>
+    private void NoteReporters(NotifiedItems items)
+    {
+        foreach (var told in items.All.Where(told => told.Item.Lasts)) items.Set(told with { SeenBy = _history[told.Item.Key].SeenBy });
     }
 
     private Notice Tell(NotificationItem item, NotificationKind kind, DateTimeOffset wall)
     {
-        var before = _notified.GetValueOrDefault(item.Key) ?? new NotifiedItem(item, wall, 0);
+        var before = _notified.Find(item.Key) ?? new NotifiedItem(item, wall, 0);
         // A past event is stored without its text, because all stored items go into every report.
         var kept = item.Lasts ? item : new NotificationItem(item.Key, item.Name, "", Lasts: false);
-        _notified[item.Key] = before with { Item = kept, Times = before.Times + 1 };
+        _notified.Set(before with { Item = kept, Times = before.Times + 1 });
         return Make(item, kind, wall);
     }
 
@@ -119,9 +162,21 @@ public sealed class NotificationScheduler(string cluster, string member)
     }
 
     private Notice Make(NotificationItem item, NotificationKind kind, DateTimeOffset wall) =>
-        new($"{item.Key}@{wall.ToUnixTimeSeconds()}", cluster, member, kind, item.Name, item.Text, wall)
+        new($"{item.Key}@{wall.ToUnixTimeSeconds()}", _cluster, _member, kind, item.Name, item.Text, wall)
         {
             Headline = item.Headline,
             Topic = item.Lasts ? item.Key : item.Subject,
+            Audience = item.Lasts ? Audience.Programs : Audience.Everybody,
         };
+
+    private Notice Make(AlarmDigest digest, NotificationKind kind, DateTimeOffset wall)
+    {
+        var text = PlainText.Short(string.Join("; ", digest.Lines));
+        return new($"people/{kind}/{_member}@{wall.ToUnixTimeSeconds()}", _cluster, _member, kind, digest.Name, text, wall)
+        {
+            Headline = digest.Headline,
+            Lines = digest.Lines,
+            Audience = Audience.People,
+        };
+    }
 }

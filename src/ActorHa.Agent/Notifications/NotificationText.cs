@@ -23,9 +23,10 @@ public static class NotificationText
     {
         List<string> lines = notice.Situation is { } situation ? [situation, ""] : [];
         // The text of an end begins with its headline.
-        var hasHeadline = notice.Headline is not null && (notice.Kind != NotificationKind.End || notice.Items.Count > 0);
+        var isPlainEnd = notice is { Kind: NotificationKind.End, Items.Count: 0, Lines: null };
+        var hasHeadline = notice.Headline is not null && !isPlainEnd;
         if (hasHeadline && notice.Situation is null) lines.AddRange([notice.Headline!, ""]);
-        if (notice.Items.Count == 0) lines.Add(notice.Text);
+        if (notice.Items.Count == 0) lines.AddRange(notice.Lines ?? [notice.Text]);
         lines.AddRange(notice.Items.Select(item => $"{item.At.UtcDateTime:HH:mm:ss} {Label(item.Kind)}: {item.Headline ?? item.Text}"));
         lines.Add("");
         lines.Add($"Reported by {notice.Member} of the cluster {notice.Cluster} at {notice.At.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC.");

@@ -35,13 +35,16 @@ public sealed class MonitorModule
 
         PeerAlarms = new PeerAlarmExchange(self, () => agent.Alarms.For(AlarmTargets.Peers), time)
         {
+            StatusAlarmsHere = () => agent.Alarms.OwnFor(AlarmTargets.Status),
+            FenceChecksHere = () => agent.ReadModel.Now?.View.Protections,
             PausedHere = () => vms.Guests.Paused,
             ProxmoxQuorumHere = () => vms.QuorumDevice?.Quorum,
             UnreachedHere = () => Etcd.Unreached,
             DisksHere = () => agent.ReadModel.Now?.View.Storage,
             CopiedHere = () => agent.Hypervisor?.Progress,
         };
-        agent.Alarms.Add(() => PeerAlarms.Alarms, Logged);
+        agent.Alarms.Add(() => PeerAlarms.Alarms, Logged | AlarmTargets.FromPeers);
+        agent.Alarms.Add(() => PeerAlarms.Findings, AlarmTargets.Status | AlarmTargets.FromPeers);
 
         agent.Alarms.Add(() => agent.Jobs.Alarms, AlarmTargets.People | AlarmTargets.Peers);
         agent.Jobs.Add("alarm log", new AlarmLogger(() => agent.Alarms.For(AlarmTargets.Log), agent.Logs.CreateLogger("agent")).RunAsync);

@@ -26,19 +26,41 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
 
     private readonly Lock _lock = new();
     private readonly Dictionary<MemberName, Note> _heard = [];
+    private readonly SharedFindings _findings = new(time);
 
     /// <summary>The alarms in the other members' recent probes.</summary>
     public IReadOnlyList<AlarmDto> Alarms
     {
         get
         {
-            lock (_lock)
-            {
-                var others = _heard.Where(n => time.GetElapsedTime(n.Value.At) < MaxAge).OrderBy(n => n.Key);
-                return [.. others.SelectMany(n => n.Value.Alarms)];
-            }
+            lock (_lock) return [.. Current().SelectMany(note => note.Alarms)];
         }
     }
+
+    /// <summary>The alarms that make the site unhealthy, and that only other members can see.</summary>
+    public IReadOnlyList<AlarmDto> Findings
+    {
+        get
+        {
+            lock (_lock) return _findings.OnlyOfOthers(Current().SelectMany(note => note.Findings));
+        }
+    }
+
+    /// <summary>Why another member's check of this host's fence devices has failed; null = none has.</summary>
+    public string? OwnFenceFault
+    {
+        get
+        {
+            lock (_lock)
+                return Current().Select(note => note.FenceFaults?.GetValueOrDefault(self.Value)).FirstOrDefault(why => why is not null);
+        }
+    }
+
+    /// <summary>All alarms of this member's own status, except those of other members.</summary>
+    public Func<IEnumerable<AlarmDto>> StatusAlarmsHere { get; init; } = () => [];
+
+    /// <summary>This member's checks of the hosts' fence devices.</summary>
+    public Func<IReadOnlyDictionary<MemberName, Protection>?> FenceChecksHere { get; init; } = () => null;
 
     /// <summary>The VMs whose guests are paused on this member.</summary>
     public Func<IEnumerable<VmName>> PausedHere { get; init; } = () => [];
@@ -54,6 +76,9 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
 
     /// <summary>The state of Proxmox VE's quorum on this host.</summary>
     public Func<string?> ProxmoxQuorumHere { get; init; } = () => null;
+
+    /// <summary>Whether an alarm has come from another member.</summary>
+    public bool IsRelayed(AlarmDto alarm) => Alarms.Contains(alarm) && !own().Contains(alarm);
 
     /// <summary>The state of Proxmox VE's quorum, as a host reports it; null = it reports none.</summary>
     public string? ProxmoxQuorumOn(MemberName host)
@@ -100,7 +125,10 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     {
         // Each kind of alarm gets a place before any gets a second.
         var inTurn = own().GroupBy(a => a.Name).SelectMany(kind => kind.Index()).OrderBy(a => a.Index).Select(a => a.Item);
-        var notes = inTurn.Take(MaxAlarms).Select(ItemOf).ToList();
+        var shared = inTurn.Take(MaxAlarms).ToList();
+        var notes = shared.ConvertAll(ItemOf);
+        if (FindingsHere(shared) is { Count: > 0 } findings) notes.Add(new Item(Findings: findings));
+        if (FenceFaultsHere() is { Count: > 0 } faults) notes.Add(new Item(FenceFaults: faults));
         if (PausedHere().Take(MaxPaused).Select(vm => vm.Value).ToList() is { Count: > 0 } paused) notes.Add(new Item(Paused: paused));
         if (CopiedHere()?.Take(MaxPaused).ToDictionary(vm => vm.Key.Value, vm => vm.Value) is { Count: > 0 } copied)
             notes.Add(new Item(Copied: copied));
@@ -132,6 +160,19 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         }
     }
 
+    private IEnumerable<Note> Current() =>
+        _heard.Where(note => time.GetElapsedTime(note.Value.At) < MaxAge).OrderBy(note => note.Key).Select(note => note.Value);
+
+    private List<Item> FindingsHere(List<AlarmDto> shared)
+    {
+        var alarms = StatusAlarmsHere().ToList();
+        lock (_lock) return _findings.ToShare(alarms, shared).ConvertAll(ItemOf);
+    }
+
+    private Dictionary<string, string>? FenceFaultsHere() => FenceChecksHere()
+        ?.Where(check => !check.Value.Ready)
+        .ToDictionary(check => check.Key.Value, check => PlainText.Short(check.Value.Detail, MaxAlarmLength));
+
     private Dictionary<string, DateTimeOffset>? ReplicasHere() => DisksHere()
         ?.Where(vm => vm.Value.Replication is { Snapshot: not null } facts && facts.Home != self)
         .Take(MaxReplicas)
@@ -145,16 +186,23 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
 
     private Note NoteOf(string sign, List<Item> items)
     {
-        var alarms = items.Where(n => n is { Name: not null, Because: not null })
-            .Select(n => new AlarmDto(n.Name!, n.Because!, n.Since) { Subject = n.Subject });
-        return new Note(sign, time.GetTimestamp(), [.. alarms.Take(MaxAlarms)], [.. items.SelectMany(n => n.Paused ?? []).Take(MaxPaused)])
+        return new Note(sign, time.GetTimestamp(), AlarmsIn(items), [.. items.SelectMany(n => n.Paused ?? []).Take(MaxPaused)])
         {
+            Findings = AlarmsIn(items.SelectMany(n => n.Findings ?? [])),
+            FenceFaults = items.Find(n => n.FenceFaults is not null)?.FenceFaults,
             Copied = items.Find(n => n.Copied is not null)?.Copied,
             ProxmoxQuorum = items.Find(n => n.ProxmoxQuorum is not null)?.ProxmoxQuorum,
             Replicas = items.Find(n => n.Replicas is not null)?.Replicas,
             Unreached = items.Find(n => n.Unreached is not null)?.Unreached!.Select(voter => new MemberName(voter)).ToList(),
         };
     }
+
+    private static List<AlarmDto> AlarmsIn(IEnumerable<Item?> items) =>
+    [
+        .. items.Where(n => n is { Name: not null, Because: not null })
+            .Select(n => new AlarmDto(n!.Name!, n.Because!, n.Since) { Subject = n.Subject })
+            .Take(MaxAlarms),
+    ];
 
     /// <summary>An unreadable probe is ignored, because another version may have written it.</summary>
     private static List<Item> Parse(ReadOnlyMemory<byte> pulse)
@@ -172,6 +220,10 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
 
     private sealed record Note(string Sign, long At, IReadOnlyList<AlarmDto> Alarms, IReadOnlyList<string> Paused)
     {
+        public IReadOnlyList<AlarmDto> Findings { get; init; } = [];
+
+        public IReadOnlyDictionary<string, string>? FenceFaults { get; init; }
+
         public IReadOnlyDictionary<string, int>? Copied { get; init; }
 
         public IReadOnlyDictionary<string, DateTimeOffset>? Replicas { get; init; }
@@ -182,8 +234,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     }
 
     /// <summary>
-    /// An item of a probe: an alarm, paused VMs, migration progress, replicas, unreachable voters or Proxmox VE's quorum. Earlier versions
-    /// skip items without a name.
+    /// An item of a probe: an alarm, or one of the other lists. Earlier versions skip items without a name.
     /// </summary>
     private sealed record Item(
         string? Name = null,
@@ -194,5 +245,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Subject = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Dictionary<string, DateTimeOffset>? Replicas = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Unreached = null,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ProxmoxQuorum = null);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ProxmoxQuorum = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<Item?>? Findings = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Dictionary<string, string>? FenceFaults = null);
 }

@@ -135,10 +135,15 @@ internal sealed class ClusterOperator(CommandContext call)
             undrilled.Contains(member.Name) && (member.Protection is { Watchdog.IsOnlyFence: true } || NeedsFirstDrill(member));
         MemberDto AsDrilled(MemberDto member) =>
             AwaitsDrill(member) ? member with { Protection = member.Protection! with { Ready = true } } : member;
-        var afterDrills = status with { Members = [.. status.Members.Select(AsDrilled)] };
+        // A drill or a reboot is what ends a watchdog's alarm. The forecast below says whether a failover depends on that watchdog.
+        var afterDrills = status with
+        {
+            Members = [.. status.Members.Select(AsDrilled)],
+            Alarms = [.. status.Alarms.Where(alarm => alarm.Name != "watchdog")],
+        };
         // Any other host that cannot be fenced is still not ready.
         if (status.Members.Any(AwaitsDrill))
-            afterDrills = afterDrills with { Alarms = [.. status.Alarms.Where(alarm => alarm.Name != "not-protected")] };
+            afterDrills = afterDrills with { Alarms = [.. afterDrills.Alarms.Where(alarm => alarm.Name != "not-protected")] };
         if (afterDrills.WhyUnhealthy() is { } unhealthy) return unhealthy;
         if (status.Members.FirstOrDefault(member => member.Verdict != "alive") is { } away) return $"{away.Name} is {away.Verdict}";
         if (status.Members.FirstOrDefault(member => member.Leaving) is { } leaving) return $"{leaving.Name} is being shut down";

@@ -55,9 +55,11 @@ public static class Readers
         string Runs(MemberName m) => s.Agents.TryGetValue(m, out var run) ? $"{m} runs {run.Version}" : $"{m} has not started yet";
     }
 
-    /// <summary>An entry's explanation, with a note if the entry rules out a downgrade.</summary>
-    internal static string Because(string because, ClusterState before, ClusterState after) =>
-        after.Needs == before.Needs ? because : $"{because}; no member can go back to a version before {after.Needs} from here on";
+    /// <summary>An entry's explanation, with a note if the entry rules out the way back to a version that a member has run.</summary>
+    internal static string Because(string because, ClusterState before, ClusterState after, Version oldest) =>
+        after.Needs != before.Needs && oldest < after.Needs
+            ? $"{because}; no member can go back to a version before {after.Needs} from here on"
+            : because;
 
     /// <summary>The state with the minimum version that is needed to read the journal after this event.</summary>
     internal static ClusterState Note(ClusterState s, Event e)

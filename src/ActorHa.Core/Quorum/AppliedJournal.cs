@@ -110,6 +110,8 @@ internal sealed class AppliedJournal(
         var before = State;
         if (!TryAdvance(snapshot.State, snapshot.Head)) return;
 
+        var versions = State.Agents.Values.Select(run => run.Version).Append(snapshot.FoundedWith ?? AgentRun.First);
+        context.View = View with { OldestVersion = versions.Min()! };
         var rejoined = State.Hosts.Keys.Where(host => State.Host(host).Joined > before.Host(host).Joined);
         peers.Forget(rejoined, Timers);
         PublishState();
@@ -166,6 +168,9 @@ internal sealed class AppliedJournal(
 
         foreach (var ended in entry.Events.OfType<PowerOnEnded>())
             context.View = View with { OnWithoutQuorum = View.OnWithoutQuorum.Remove(ended.Host) };
+
+        foreach (var started in entry.Events.OfType<AgentStarted>().Where(started => started.Run.Version < View.OldestVersion))
+            context.View = View with { OldestVersion = started.Run.Version };
 
         if (NamesThisAgent(before) && !NamesThisAgent(State)) YieldToNamesake();
 

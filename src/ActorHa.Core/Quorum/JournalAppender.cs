@@ -140,7 +140,7 @@ internal sealed class JournalAppender(
             View.Self,
             View.Wall,
             decision.Rule,
-            Readers.Because(because, journal.State, after),
+            Readers.Because(because, journal.State, after, context.View.OldestVersion),
             InputSanitizer.Plain(decision.Evidence),
             journal.Head.Hash,
             JournalCodec.Hash(after),

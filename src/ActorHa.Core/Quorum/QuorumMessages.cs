@@ -25,6 +25,9 @@ public sealed record SnapshotOffered(JournalHead Head, ClusterState State) : Quo
 {
     /// <summary>It comes from the journal's store instead, in place of entries that were deleted.</summary>
     internal bool IsCheckpoint { get; init; }
+
+    /// <summary>The version with which the cluster was founded; null = unknown. See <see cref="View.OldestVersion"/>.</summary>
+    public Version? FoundedWith { get; init; }
 }
 
 /// <summary>A stored entry.</summary>

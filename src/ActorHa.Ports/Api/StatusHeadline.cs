@@ -100,7 +100,8 @@ public sealed class StatusHeadline
         var withoutDevice = status.Members.Where(member => member.Protection?.Watchdog is { IsOnlyFence: true });
         if (withoutDevice.Any(member => doubtful.Exists(host => host.Host == member.Name))) return ("Only if the watchdog works", gaps);
         if (doubtful.Count > 0) return ("After a crash or a hang, yes", gaps);
-        return (gaps.Count > 0 ? "Not everything" : "Yes", gaps);
+        if (gaps.Count > 0) return ("Not everything", gaps);
+        return status.WhyUnhealthy() is { } why ? ("Probably", [$"The site is not healthy: {why}."]) : ("Yes", gaps);
     }
 
     private static string Covered(StatusDto status, ForecastDto forecast)

@@ -60,6 +60,8 @@ public class HeartbeatThreadTests
         Assert.Null(a.LastOf(b));
         Assert.Null(b.LastOf(a));
         var alarm = Assert.Single(HeartbeatAlarms.OfKeys(a.Name, a.Heart.OtherKeys));
+        // The journal has no agent of a member that was replaced, until its new machine has joined.
+        Assert.Empty(HeartbeatAlarms.OfKeys(a.Name, a.Heart.OtherKeys, ClusterState.Empty));
         Assert.Equal("heartbeat-key", alarm.Name);
         Assert.StartsWith(
             "heartbeats of rainbowdash are signed with a different key from that of applejack",

@@ -20,7 +20,7 @@ internal sealed class JournalStory
             Config = ClusterConfig.None with
             {
                 Vms = vms.ToImmutableSortedDictionary(vm => vm, _ => config),
-                Notify = ClusterConfig.None.Notify.Add("ops", Channel.Of("mail")),
+                Notify = ClusterConfig.None.Notify.Add("ops", Channel.Of("command")),
             },
         };
         Boots(Applejack);

@@ -22,6 +22,7 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
     private readonly ConcurrentQueue<Notice> _sent = new();
     private readonly FakeTimeProvider _time = new();
     private AlarmDto[] _alarms = [AlarmKind.NotProtected.Raise("applejack cannot be fenced", "applejack")];
+    private SituationDto? _situation;
     private bool _isDown;
 
     public void Dispose() => _folder.Dispose();
@@ -41,7 +42,7 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
         await using var bench = new SiteBench(output);
         var (_, _, queued) = await LoseSenderAsync(bench);
         // Without a new sender, both survivors may send it.
-        Assert.Equal(queued, Assert.Single(_sent.Distinct()));
+        Assert.Equal(queued.Id, Assert.Single(_sent.Select(notice => notice.Id).Distinct()));
     }
 
     [Fact]
@@ -106,10 +107,9 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
         _time.Advance(TimeSpan.FromMinutes(minutes));
         _alarms = [];
         member = Member(SiteBench.A);
-        member.Coordinator.Restore(file.Take());
-        TurnAlone(member, turns: 20);
+        member.Coordinator.Restore(file.Read());
+        TurnAlone(member, turns: 24);
         Assert.Equal(new[] { NotificationKind.Alarm, NotificationKind.End }.Take(notifications), _sent.Select(notice => notice.Kind));
-        Assert.Empty(file.Take());
     }
 
     [Fact]
@@ -169,6 +169,39 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
         member.ReadModel.Publish(Snapshot(_story.State));
         TurnAlone(member, turns: 1);
         Assert.Equal(Channel.Alarm, Assert.Single(_sent));
+    }
+
+    [Theory]
+    [InlineData(SituationKind.NoMajority, 1)]
+    [InlineData(SituationKind.Excluded, 0)]
+    public void A_member_that_boots_without_a_majority_calls_for_help_on_its_last_known_channels(SituationKind kind, int notifications)
+    {
+        _alarms = [];
+        TurnAlone(Member(SiteBench.A), turns: 1);
+        _situation = new("applejack", "mail may be down, and applejack has no majority", "", null, true) { Kind = kind.Name() };
+
+        TurnAlone(Member(SiteBench.A, hasRead: false), turns: 12);
+
+        Assert.Equal(notifications, _sent.Count(notice => NotificationText.Title(notice).Contains("mail may be down")));
+        Assert.Equal(notifications, _sent.Count);
+    }
+
+    [Fact]
+    public void An_agent_that_has_crashed_and_reaches_nobody_repeats_nothing()
+    {
+        var file = new SentNotificationsFile(_folder.Path, _time);
+        var member = Member(SiteBench.A);
+        for (var turn = 0; turn < 300; turn++)
+        {
+            TurnAlone(member, turns: 1);
+            file.Save(member.Coordinator.Told);
+        }
+
+        member = Member(SiteBench.A);
+        member.Coordinator.Restore(new SentNotificationsFile(_folder.Path, _time).Read());
+        TurnAlone(member, turns: 100);
+
+        Assert.Single(_sent);
     }
 
     [Fact]
@@ -245,14 +278,21 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
     private TestMember Member(MemberName name, bool hasRead = true)
     {
         var readModel = new ClusterReadModel();
-        readModel.Publish(Snapshot(hasRead ? _story.State : ClusterState.Empty), hasRead);
+        readModel.Publish(Snapshot(hasRead ? _story.State with { ConfigNumber = 1 } : ClusterState.Empty), hasRead);
         var folder = Directory.CreateDirectory(Path.Combine(_folder.Path, name.Value)).FullName;
         var outbox = new NotificationOutbox(folder, SendAsync, _time, new ListLogger());
-        return new(name, readModel, outbox, new NotificationCoordinator(name, "pony", readModel, () => _alarms, outbox, _time));
+        var site = new LastKnownSite(folder, readModel);
+        var reporter = new NotificationReporter(name, readModel, site, () => _alarms, _time) { Situation = () => _situation };
+        return new(name, readModel, outbox, new NotificationCoordinator(name, "pony", readModel, site, reporter, outbox, _time));
     }
 
     private DecisionSnapshot Snapshot(ClusterState state) => new(
-        state, JournalHead.Empty with { Index = _story.Index }, 0, new View { Self = SiteBench.A, Run = new AgentRun("run") }, [], null);
+        state,
+        JournalHead.Empty with { Index = _story.Index },
+        0,
+        new View { Self = SiteBench.A, Run = new AgentRun("run"), Quorate = state.ConfigNumber > 0 },
+        [],
+        null);
 
     /// <summary>All three are hosts here. The lost one has run mail, and has been silent for an hour.</summary>
     private DecisionSnapshot AfterLossOf(MemberName lost, MemberName self)

@@ -2,7 +2,7 @@ using ActorHa.Agent.Notifications;
 
 namespace ActorHa.Agent.Tests.Notifications;
 
-/// <summary>Each thing once, whoever reports it; again ever more rarely; its end.</summary>
+/// <summary>What programs get: each thing once, whoever reports it; again ever more rarely; its end.</summary>
 public sealed class NotificationSchedulerTests
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
@@ -122,7 +122,7 @@ public sealed class NotificationSchedulerTests
         {
             _now += TimeSpan.FromSeconds(5);
             foreach (var (member, items) in reports) _gateway.Take(new NotificationReport(member, items, []), _now);
-            notices.AddRange(_gateway.Step(_now, Noon + _now));
+            notices.AddRange(_gateway.Step(_now, Noon + _now).Where(notice => notice.IsFor(Audience.Programs)));
         }
         _sent.AddRange(notices);
         return [.. notices.Select(n => $"{n.Kind} {n.Text}")];

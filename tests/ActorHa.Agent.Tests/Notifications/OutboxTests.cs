@@ -12,7 +12,7 @@ public sealed class OutboxTests : IDisposable
 {
     private static readonly ImmutableSortedDictionary<string, NotifyConfig> Ways =
         new[] { "chat", "ops" }
-            .ToImmutableSortedDictionary(n => n, _ => new NotifyConfig("mail", ImmutableSortedDictionary<string, string>.Empty));
+            .ToImmutableSortedDictionary(n => n, _ => new NotifyConfig("command", ImmutableSortedDictionary<string, string>.Empty));
 
     private readonly TempFolder _folder = new();
     private readonly FakeTimeProvider _time = new();

@@ -32,6 +32,50 @@ public sealed class PeerAlarmExchangeTests
     }
 
     [Fact]
+    public void A_lasting_alarm_that_only_one_member_sees_makes_the_others_unhealthy_too()
+    {
+        AlarmDto[] onlyThere =
+            [AlarmKind.NotProtected.Raise("its BMC is unusable", "applejack"), AlarmKind.SlowDisk.Raise("slow", "witness")];
+        var (here, there) = (Notes(Own), new PeerAlarmExchange(Other, () => [], _time) { StatusAlarmsHere = () => onlyThere });
+        Exchange(here, there, seconds: 8);
+        Assert.Empty(here.Findings);
+        Exchange(here, there, seconds: 4);
+        Assert.Equal("not-protected", Assert.Single(here.Findings).Name);
+    }
+
+    [Fact]
+    public void An_alarm_that_a_member_has_raised_itself_ends_for_it_at_once()
+    {
+        AlarmDto[] maintenance = [AlarmKind.Maintenance.Raise("maintenance is on", "cluster")];
+        var own = maintenance.ToList();
+        var here = new PeerAlarmExchange(Own, () => [], _time) { StatusAlarmsHere = () => own };
+        var there = new PeerAlarmExchange(Other, () => [], _time) { StatusAlarmsHere = () => maintenance };
+        Exchange(here, there, seconds: 20);
+        own.Clear();
+        Exchange(here, there, seconds: 4);
+        Assert.Empty(here.Findings);
+    }
+
+    [Fact]
+    public void A_host_learns_what_another_member_has_found_about_its_fence_device()
+    {
+        var checks = new Dictionary<MemberName, Protection> { [Own] = new(false, false, "", "its certificate has changed", default) };
+        var here = Notes(Own);
+        Exchange(here, new PeerAlarmExchange(Other, () => [], _time) { FenceChecksHere = () => checks }, seconds: 2);
+        Assert.Equal("its certificate has changed", here.OwnFenceFault);
+    }
+
+    private void Exchange(PeerAlarmExchange here, PeerAlarmExchange there, int seconds)
+    {
+        for (var passed = 0; passed < seconds; passed += 2)
+        {
+            _time.Advance(TimeSpan.FromSeconds(2));
+            here.Write(new Instant(_time.GetTimestamp()));
+            here.Read(Pulse(Other, there.Write(new Instant(_time.GetTimestamp()))));
+        }
+    }
+
+    [Fact]
     public void An_alarm_has_the_same_identity_on_every_member_however_long_its_subject_is()
     {
         _trouble[0] = _trouble[0] with { Subject = new string('x', 500) };

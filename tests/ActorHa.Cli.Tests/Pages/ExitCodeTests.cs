@@ -9,9 +9,9 @@ public sealed class ExitCodeTests
         ExitCodes.Help.Split("needs attention:")[1].Trim().Split('\n', StringSplitOptions.TrimEntries);
 
     [Fact]
-    public void The_help_names_exactly_the_alarms_that_fail_the_status()
+    public void The_help_names_exactly_the_alarms_that_do_not_fail_the_status()
     {
-        var named = string.Join(' ', InHelp).Split("is active: ")[1].Split(" forecast:")[0].Split(", ");
-        Assert.Equal(Enum.GetValues<AlarmKind>().Where(k => k.FailsStatus()).Select(k => k.Name()).Order(StringComparer.Ordinal), named);
+        var named = string.Join(' ', InHelp).Split("except one of these: ")[1].Split(" forecast:")[0].Split(", ");
+        Assert.Equal(Enum.GetValues<AlarmKind>().Where(k => !k.FailsStatus()).Select(k => k.Name()).Order(StringComparer.Ordinal), named);
     }
 }

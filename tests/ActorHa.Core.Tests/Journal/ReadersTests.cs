@@ -133,8 +133,9 @@ public sealed class ReadersTests
         Assert.True(c.State.AllRead(new VmSang(Mail)));
         Assert.False(c.State.AllRead(new VmSpoke(Mail) { Tone = "loud" }));
         Assert.Equal("sung; no member can go back to a version before 7.1.0 from here on",
-            Readers.Because("sung", Case.TheSite().State, c.State));
-        Assert.Equal("sung", Readers.Because("sung", c.State, c.State));
+            Readers.Because("sung", Case.TheSite().State, c.State, oldest: new(7, 0, 0)));
+        Assert.Equal("sung", Readers.Because("sung", Case.TheSite().State, c.State, oldest: new(7, 1, 0)));
+        Assert.Equal("sung", Readers.Because("sung", c.State, c.State, oldest: new(7, 0, 0)));
     }
 
     [Fact]

@@ -50,10 +50,17 @@ internal sealed record HeadlineState(string Name, Action<SimulatedOutage> Play, 
             Folded = ["not-quorate"],
             Sent = ["not-quorate"],
         },
-        new("no majority after a boot", site => BootWithoutWitness(site, isOtherHostUp: false), "rainbowdash has no majority",
-            ["applejack and witness do not answer", "cannot read the journal", "actorha cluster recover"], "actorha alarm not-quorate"),
+        new("no majority after a boot", site => BootWithoutWitness(site, isOtherHostUp: false),
+            "blogs, mail may be down, and rainbowdash has no majority",
+            ["applejack and witness do not answer", "cannot read the journal", "actorha cluster recover"], "actorha alarm not-quorate")
+        {
+            Sent = ["not-quorate"],
+        },
         new("no majority after a boot, beside a running host", site => BootWithoutWitness(site, isOtherHostUp: true),
-            "rainbowdash has no majority", ["witness does not answer"], "actorha alarm not-quorate"),
+            "blogs, mail may be down, and rainbowdash has no majority", ["witness does not answer"], "actorha alarm not-quorate")
+        {
+            Sent = ["not-quorate"],
+        },
         new("excluded", site => Return(site, hasNewSecrets: true), "applejack is no longer a member", ["new CA", "Waiting will not help"],
             "actorha member replace applejack")
         {

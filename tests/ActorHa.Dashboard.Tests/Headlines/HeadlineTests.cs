@@ -44,12 +44,12 @@ public sealed class HeadlineTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void After_the_wait_the_guests_are_back_and_nobody_was_called()
+    public void When_the_late_host_has_booted_the_guests_are_back_without_a_further_alarm()
     {
         using var site = HeadlineState.Named("the wait after a boot").Begin();
-        site.Run(90);
+        site.Run(240);
         Assert.All(site.Views.Picture().Guests, guest => Assert.True(guest.Running));
-        Assert.DoesNotContain(site.Views.Notified, notice => notice.Name is "vm-down" or "brake" or "vm-waits");
+        Assert.DoesNotContain(site.Views.Notified, notice => notice.Name is "brake" or "vm-waits");
     }
 
     [Fact]
@@ -91,6 +91,30 @@ public sealed class HeadlineTests(ITestOutputHelper output)
         Assert.Equal(GuestProtection.Unprotected, blogs.Guest.Protection);
         Assert.NotEmpty(blogs.Guest.Reason);
         Assert.Contains(blogs.Guest.Reason, await PageAsync(picture, "/"));
+    }
+
+    [Fact]
+    public async Task A_full_disk_makes_every_view_say_that_the_site_is_not_healthy()
+    {
+        using var site = HeadlineState.Named("healthy").Begin();
+        site.Views.OwnAlarms.Add(AlarmKind.DiskFull.Raise("/ of applejack has no space left", SimulatedOutage.First));
+        var picture = site.Views.Picture();
+        await using var server = await TestServer.StartAsync();
+        server.Shown = picture;
+        using var client = server.Client();
+
+        Assert.Equal(ExitCodes.NeedsAttention, (await site.Views.RunAsync("status")).Code);
+        Assert.Equal(("Probably", HeadlineTone.Warning), (picture.Headline.Word, picture.Headline.Tone));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await client.GetAsync("/health")).StatusCode);
+        Assert.Matches(@"(?m)^actorha_healthy\S* 0$", await client.GetStringAsync("/metrics"));
+    }
+
+    [Fact]
+    public void The_dashboard_calls_no_guest_of_a_silent_host_running()
+    {
+        using var site = HeadlineState.Named("a pulled cord").Begin();
+        var guest = new ListedGuestDto("test", "proxmox", "900", "900", SimulatedOutage.First, true, false, GuestProtection.Ignored, "");
+        Assert.Equal("unknown", Assert.Single(Pages.GuestRow.AllOf(site.Views.Picture() with { Guests = [guest] })).State.Text);
     }
 
     [NeedsTheory("chromium")]

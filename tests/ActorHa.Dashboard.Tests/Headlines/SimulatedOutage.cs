@@ -49,7 +49,7 @@ internal sealed class SimulatedOutage : IDisposable
             if (_views?.Agent != agent)
             {
                 _views?.Dispose();
-                _views = new(World, World[_seenBy]);
+                _views = new(World, World[_seenBy], _views);
             }
             _views.Follow();
         }

@@ -25,23 +25,30 @@ internal sealed class SimulatedViews : TimeProvider, IDisposable
     private readonly ClusterReadModel _readModel = new();
     private readonly WorldModel _world;
     private readonly SimMember _member;
+    private readonly LastKnownSite _site;
     private readonly StatusBuilder _status;
     private readonly NotificationOutbox _outbox;
     private readonly NotificationCoordinator _notifications;
     private long _kept;
 
-    public SimulatedViews(WorldModel world, SimMember member)
+    public SimulatedViews(WorldModel world, SimMember member, SimulatedViews? earlier)
     {
         (_world, _member, Agent) = (world, member, member.Mind!);
         var who = new MemberIdentity(member.Name, "ppnrw", member.IsHost, member.Machine.Boot, Agent.View.Run, [], "", "0");
         var beats = new HeartbeatCounters(0, 0, 0, 0, new Dictionary<BeatRefusal, long>());
+        _site = new(stateDirectory: null, _readModel, earlier?._site);
         _status = new(who, _readModel, () => beats, _ => Alarms())
         {
+            LastKnownGuests = () => _site.GuestsThatMayBeDown(who.Boot),
             ProxmoxQuorumOn = host => ProxmoxQuorum.GetValueOrDefault(host.Value),
             Reached = () => world.Members.Remove(member).ToDictionary(peer => peer.Name, peer => member.Senders.Contains(peer.Name)),
         };
         _outbox = new(_folder.FullName, (_, _, _, _) => throw new NotSupportedException("nothing is delivered"), this, NullLogger.Instance);
-        _notifications = new(member.Name, "ppnrw", _readModel, Alarms, _outbox, this) { Situation = () => _status.Build().Situation };
+        var reporter = new NotificationReporter(member.Name, _readModel, _site, Alarms, this)
+        {
+            Situation = () => _status.Build().Situation,
+        };
+        _notifications = new(member.Name, "ppnrw", _readModel, _site, reporter, _outbox, this);
     }
 
     public DecisionEngine Agent { get; }

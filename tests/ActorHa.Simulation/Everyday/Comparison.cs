@@ -33,8 +33,8 @@ public enum HarmKind
     /// <summary>A person is called although waiting helps, or is advised to recover a cluster that is running.</summary>
     WrongAdvice,
 
-    /// <summary>No alarm has told of a lasting fault.</summary>
-    Unannounced,
+    /// <summary>Nobody is told of a guest that is down or of a lasting fault, or "resolved" is false.</summary>
+    WrongMessage,
 }
 
 /// <summary>One worse result.</summary>
@@ -82,8 +82,7 @@ public sealed record Comparison(EverydaySite Site, EverydayEvent Event, Outcome 
             where host.Item.IsOff && !Plain.Hosts[host.Index].IsOff
             select new Harm(HarmKind.HostOff, host.Index, null, $"{host.Item.Name} stays off");
         if (Protected.WrongAdvice is { } advice) ofSite = ofSite.Append(new(HarmKind.WrongAdvice, 0, null, advice));
-        if (Event.Damage is { Alarm: not null } damage && !Protected.WasDamageAnnounced)
-            ofSite = ofSite.Append(new(HarmKind.Unannounced, 0, null, $"no alarm has told of {damage.Name}"));
+        if (Protected.WrongMessage is { } message) ofSite = ofSite.Append(new(HarmKind.WrongMessage, 0, null, message));
         return ofSite.Concat(EverydaySite.Guests.SelectMany((guest, i) => HarmsOf(guest, Protected.Guests[i], Plain.Guests[i])));
     }
 

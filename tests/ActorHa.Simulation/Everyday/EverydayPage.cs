@@ -50,7 +50,8 @@ internal static class EverydayPage
     {
         if (cases.Count == 0) return "–";
         List<string> words = [.. Gain(cases), .. PricesOf(cases).Select(price => $"*{price.Name}*")];
-        return words.Count == 0 ? "same" : string.Join(", ", words);
+        var messages = cases.Max(result => result.Protected.Messages);
+        return (words.Count == 0 ? "same" : string.Join(", ", words)) + (messages == 0 ? "" : $" ({messages})");
     }
 
     private static string DamageCell(List<Comparison> cases)

@@ -19,6 +19,7 @@ internal sealed class EverydayRun
     private readonly EverydaySite _site;
     private readonly SiteControls _controls;
     private readonly AdviceCheck _advice;
+    private MessageCheck? _messages;
 
     /// <summary>Every process that each guest has had.</summary>
     private readonly Dictionary<VmName, HashSet<SimGuest>> _processes =
@@ -47,6 +48,7 @@ internal sealed class EverydayRun
         try
         {
             _site.Protect(_world);
+            _messages = new(_world, _controls, _outcome, Reaches, HasMajority) { Damage = happening.Damage };
             Begin(happening);
             while (_controls.PendingSteps > 0) Advance();
             for (double waited = 0, quiet = 0; waited < GivesUpAfter && quiet < QuietFor; waited += Step)
@@ -137,6 +139,7 @@ internal sealed class EverydayRun
         }
         foreach (var host in _world.Hosts) Watch(host, _outcome.Hosts[host.Number]);
         _outcome.WrongAdvice ??= _advice.OfRecovery();
+        _messages?.Advance(Step);
     }
 
     private void Watch(EverydayGuest guest, GuestOutcome outcome)
@@ -170,9 +173,11 @@ internal sealed class EverydayRun
 
     private void Watch(SimMember host, HostOutcome outcome)
     {
-        var votes = _world.Members.Count(member => _controls.HasEtcd(member) && (member == host || Reaches(host, member)));
-        if (votes < 2 && host.Machine.Booted) outcome.WithoutMajority += Step;
+        if (host.Machine.Booted && !HasMajority(host)) outcome.WithoutMajority += Step;
     }
+
+    private bool HasMajority(SimMember member) =>
+        _world.Members.Count(voter => _controls.HasEtcd(voter) && (voter == member || Reaches(member, voter))) >= 2;
 
     private bool Reaches(SimMember host, SimMember other)
     {
@@ -198,7 +203,7 @@ internal sealed class EverydayRun
 
     private Outcome Finish()
     {
-        _outcome.WasDamageAnnounced = _controls.WasDamageAnnounced;
+        _messages?.Finish();
         foreach (var (guest, outcome) in EverydaySite.Guests.Zip(_outcome.Guests))
         {
             // A run does not wait for a guest's boot.

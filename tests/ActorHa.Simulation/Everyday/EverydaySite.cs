@@ -132,7 +132,9 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
             if (HasReplicas) world.Storage.Zfs.Replicate(guest.Name, world.Hosts[guest.Home]);
             if (Storage == SiteStorage.Drbd) world.Storage.Replicas.Add(new(world, guest.Name.Value, isGuarded: true));
         }
-        world.Boot(Site.Config(Configure), settle: 65);
+        var config = Site.Config(Configure);
+        var mail = new NotifyConfig("mail", ImmutableSortedDictionary<string, string>.Empty);
+        world.Boot(config with { Notify = config.Notify.Add("ops", mail) }, settle: 65);
         if (HasReplicas) UseRealPools(world.Storage.Zfs);
     }
 

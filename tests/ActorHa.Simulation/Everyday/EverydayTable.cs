@@ -51,7 +51,8 @@ internal static class EverydayTable
     private static void Print(Comparison result, bool withStory)
     {
         var down = result.Protected.Guests.Zip(result.Plain.Guests, (with, without) => $"{with.Name} {Down(with)} ({Down(without)})");
-        Console.WriteLine($"{Verdict(result),-6}  {result.Site.Name}: {result.Event.Name}: {string.Join(", ", down)}");
+        var messages = result.Protected.Messages > 0 ? $"; {result.Protected.Messages} message(s)" : "";
+        Console.WriteLine($"{Verdict(result),-6}  {result.Site.Name}: {result.Event.Name}: {string.Join(", ", down)}{messages}");
         foreach (var (harm, price) in result.Worse) Console.WriteLine($"          {harm.Text} [{price?.Name ?? "NOT LISTED"}]");
         if (withStory) Console.WriteLine(string.Join('\n', result.Story));
 

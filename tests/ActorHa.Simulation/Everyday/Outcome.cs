@@ -17,8 +17,11 @@ public sealed class Outcome
     /// <summary>The guarantee that was broken; null = none.</summary>
     public string? Breach { get; set; }
 
-    /// <summary>Whether an alarm had told of the lasting fault when the event began.</summary>
-    public bool WasDamageAnnounced { get; set; }
+    /// <summary>The number of messages that people have got.</summary>
+    public int Messages { get; set; }
+
+    /// <summary>The first message that was false or missing; null = none.</summary>
+    public string? WrongMessage { get; set; }
 
     /// <summary>The first advice that was wrong; null = none.</summary>
     public string? WrongAdvice { get; set; }

@@ -32,9 +32,6 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
     /// <summary>The steps that are still to come are left out, so every fault stays.</summary>
     public bool IsAbandoned { get; set; }
 
-    /// <summary>Whether an alarm had told of the lasting fault when the event began.</summary>
-    public bool WasDamageAnnounced { get; set; }
-
     /// <summary>Whether a cable joins the hosts, and works.</summary>
     public bool HasDirectCable { get; private set; } = site.HasSecondLink;
 

@@ -46,12 +46,9 @@ public sealed class ProxmoxTutorialTests(ITestOutputHelper output) : RecoveryPro
     /// <summary>proxmox-mail-forward takes the subject and the first text part (proxmox-notify, new_forwarded_mail).</summary>
     private async Task MailFromTheWitnessAsync()
     {
-        // The member that has run for the longest time sends for all.
-        foreach (var host in Hosts) await TypeAsync(host, "systemctl restart actorha-agent; actorha vm list", _ => null);
-        await TypeAsync("pve1", "actorha maintenance on", _ => null);
-        const string Mail = @"Subject: \[office\] ALARM: maintenance(?:.+\n)+Content-Type: text/plain.*\n(?:.*\n){1,9}Reported by witness";
+        await TypeAsync("witness", "actorha notify test", _ => null);
+        const string Mail = @"Subject: \[office\] test: (?:.+\n)+Content-Type: text/plain.*\n(?:.*\n){1,9}Reported by witness";
         await Site.AwaitAsync("the mail", async () => Regex.IsMatch(await Machines.MailAsync(), Mail), Generous);
-        await TypeAsync("pve1", "actorha maintenance off", _ => null);
     }
 
     private async Task MoveLiveAsync()

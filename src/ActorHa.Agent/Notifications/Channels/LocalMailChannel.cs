@@ -1,5 +1,6 @@
 using ActorHa.Agent.Api;
 using ActorHa.Agent.Clustering;
+using ActorHa.Agent.Composition;
 using ActorHa.Agent.Procedures;
 using ActorHa.Agent.Quorum;
 using ActorHa.Core;
@@ -18,11 +19,13 @@ internal sealed class LocalMailChannel
     private const int MaxItemText = 200;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
+    private readonly MemberIdentity _who;
     private readonly ClusterReadModel _readModel;
+    private readonly LastKnownSite _site;
     private readonly HostRequestForwarder<LocalMailRequest, CommandResult> _hosts;
 
-    public LocalMailChannel(MemberName self, ClusterReadModel readModel) =>
-        (_readModel, _hosts) = (readModel, new(NotifyConfig.LocalMail, self, Timeout, MailHereAsync));
+    public LocalMailChannel(MemberIdentity who, ClusterReadModel readModel, LastKnownSite site) =>
+        (_who, _readModel, _site, _hosts) = (who, readModel, site, new(NotifyConfig.LocalMail, who.Name, Timeout, MailHereAsync));
 
     public IClusterService Service => _hosts;
 
@@ -48,13 +51,17 @@ internal sealed class LocalMailChannel
         throw new NotificationDeliveryException(string.Join("; ", failures.DefaultIfEmpty("no host is running")));
     }
 
-    private List<MemberName> RunningHosts() => _readModel.Now is { State: var s, View: var v }
-        ? [.. s.Config.Hosts.Keys.Where(host => host == v.Self || v.Peer(host).IsHeard).OrderBy(host => host != v.Self)]
-        : [];
+    /// <summary>This host comes first. It needs no journal for that.</summary>
+    private IEnumerable<MemberName> RunningHosts()
+    {
+        if (_who.IsHost) yield return _who.Name;
+        if (_readModel.Now is not { State: var s, View: var v }) yield break;
+        foreach (var host in s.Config.Hosts.Keys.Where(host => host != v.Self && v.Peer(host).IsHeard)) yield return host;
+    }
 
     private async Task<CommandResult> MailHereAsync(LocalMailRequest request)
     {
-        var isConfigured = _readModel.Now?.State.Config.Notify.Values.Any(channel => channel.By == NotifyConfig.LocalMail) == true;
+        var isConfigured = _site.Channels?.Values.Any(channel => channel.By == NotifyConfig.LocalMail) == true;
         if (!isConfigured) throw new BadCommandException("its configuration has no such channel");
         if (!File.Exists(NotifyConfig.Sendmail)) throw new BadCommandException($"there is no {NotifyConfig.Sendmail}: install postfix");
         var notice = request.Notice with { Items = request.Items };

@@ -20,10 +20,15 @@ public static class WebhookFormats
         ["telegram"] = new TelegramFormat(),
     };
 
+    /// <summary>Whether a channel has ActorHa's own format, which is for programs.</summary>
+    public static bool IsJson(NotifyConfig channel) => All.GetValueOrDefault(NameOf(channel)) is JsonFormat;
+
     /// <summary>The format of a channel.</summary>
     public static IWebhookFormat Of(NotifyConfig channel)
     {
-        var name = channel.Options.GetValueOrDefault("format", WebhookOptions.DefaultFormat);
+        var name = NameOf(channel);
         return All.GetValueOrDefault(name) ?? throw new NotificationDeliveryException($"this version does not know the format {name}");
     }
+
+    private static string NameOf(NotifyConfig channel) => channel.Options.GetValueOrDefault("format", WebhookOptions.DefaultFormat);
 }

@@ -10,7 +10,15 @@ internal sealed record GuestRow(ListedGuestDto Guest, VmDto? Vm)
     /// <summary>The guest's name in the address of its page.</summary>
     public string Id => Guest.Managed ? Guest.Name : Guest.Id;
 
-    public StatusLabel State => Vm is null ? new(Guest.Running ? "running" : "stopped", StatusTone.Idle) : PageText.LabelOf(Vm);
+    /// <summary>Its host does not respond, so an unmanaged guest's last known state may be out of date.</summary>
+    public bool IsHostSilent { get; init; }
+
+    public StatusLabel State => (Vm, Guest.Running) switch
+    {
+        ({ } vm, _) => PageText.LabelOf(vm),
+        (_, true) => new(IsHostSilent ? "unknown" : "running", StatusTone.Idle),
+        _ => new("stopped", StatusTone.Idle),
+    };
 
     public StatusLabel Protection => new(Guest.ProtectionName, Guest.Protection switch
     {
@@ -26,7 +34,9 @@ internal sealed record GuestRow(ListedGuestDto Guest, VmDto? Vm)
     public static List<GuestRow> AllOf(DashboardSnapshot picture)
     {
         var vms = picture.Status.Vms.ToDictionary(vm => vm.Name);
-        var rows = picture.Guests.Select(guest => new GuestRow(guest, guest.Managed ? vms.GetValueOrDefault(guest.Name) : null));
+        var silent = picture.Status.Members.Where(member => member.Verdict is "silent" or "powered-off").Select(member => member.Name);
+        var rows = picture.Guests.Select(guest =>
+            new GuestRow(guest, guest.Managed ? vms.GetValueOrDefault(guest.Name) : null) { IsHostSilent = silent.Contains(guest.Host) });
         return [.. rows.OrderBy(row => row.State.Tone != StatusTone.Bad).ThenBy(row => row.Protection.Tone)];
     }
 
