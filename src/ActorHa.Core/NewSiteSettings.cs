@@ -15,6 +15,9 @@ public static class NewSiteSettings
     /// <summary>The time that a replicated guest's fenced host gets to boot, and to come back with all writes.</summary>
     public static readonly TimeSpan WaitForHost = TimeSpan.FromMinutes(3);
 
+    /// <summary>The time that <c>libvirt-guests</c> gives a domain to shut down, by its default <c>SHUTDOWN_TIMEOUT</c>.</summary>
+    public static readonly TimeSpan LibvirtStopGrace = TimeSpan.FromMinutes(5);
+
     /// <summary>A host that ActorHa has powered off comes back without a person.</summary>
     public const PowerOnPolicy PowerOnAfterFence = PowerOnPolicy.Restore;
 

@@ -154,6 +154,9 @@ public sealed record StopAnswer(VmName Vm, bool Drained, string Detail)
 
     /// <summary>See <see cref="VmNotice.WasMigrated"/>.</summary>
     public bool WasMigrated { get; init; }
+
+    /// <summary>The guest was given time to shut down, did not, and was killed.</summary>
+    public bool WasKilled { get; init; }
 }
 
 /// <summary>An event of a VM process or its guest.</summary>

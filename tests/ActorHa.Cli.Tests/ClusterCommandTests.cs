@@ -42,6 +42,24 @@ public sealed class ClusterCommandTests
         }
     }
 
+    [Theory]
+    [InlineData(null, "")]
+    [InlineData("Connection refused", "the last replication of mail has failed, so it will wait for applejack: Connection refused\n")]
+    public async Task Cluster_stop_waits_for_the_last_replication_and_names_one_that_has_failed(string? failure, string message)
+    {
+        var replication = new ReplicationDto("applejack", 5, 600, null, []);
+        StatusDto With(ReplicationDto last) => Stopping with { Vms = [Mail with { Host = null, Replication = last }] };
+        await using var agent = await AgentAsync(With(replication with { LastRunPending = true }));
+
+        var stop = Run.Plain(agent, "cluster", "stop", "--yes");
+        while (!stop.IsCompleted && agent.Heard.Count < 4) await Task.Delay(10);
+        Assert.False(stop.IsCompleted);
+        agent.Answers["GET /status"] = With(replication with { LastRunFailure = failure });
+
+        var (code, _, error) = await stop;
+        Assert.Equal((ExitCodes.Ok, message), (code, error));
+    }
+
     private static async Task<FakeAgent> AgentAsync(StatusDto status)
     {
         var agent = await FakeAgent.StartAsync();

@@ -34,10 +34,13 @@ public static class Ssh
             {
                 var words = JsonSerializer.Deserialize<string[]>(File.ReadAllText(request))!;
                 File.Delete(request);
-                new Thread(() => Put(Path.ChangeExtension(request, "answer"), Execute(words))) { IsBackground = true }.Start();
+                new Thread(() => Put(Path.ChangeExtension(request, "answer"), Answer(node, words))) { IsBackground = true }.Start();
             }
         }
     }
+
+    private static SshAnswer Answer(StandInNode node, string[] words) =>
+        node.IsStopped("ssh") ? new(255, $"ssh: connect to host {node.Name} port 22: Connection refused") : Execute(words);
 
     private static SshAnswer Execute(string[] words)
     {

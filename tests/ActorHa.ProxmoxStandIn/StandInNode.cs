@@ -150,4 +150,7 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
 
     /// <summary>Notes what the real one is not known to do like that.</summary>
     internal void Refuse(string what) => File.AppendAllText(Refused, what + "\n");
+
+    /// <summary>Whether systemd has stopped a service of the node, which its unit notes in a file.</summary>
+    internal bool IsStopped(string service) => File.Exists(Path.Combine(Run, $"{service}.stopped"));
 }

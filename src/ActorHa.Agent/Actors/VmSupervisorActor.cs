@@ -147,7 +147,12 @@ public sealed class VmSupervisorActor(
     private async Task<VmMessage> StopAsync(StopVm stop)
     {
         var answer = await hypervisor.StopAsync(vm, stop.Grace, CancellationToken.None);
-        return new VmStopped(answer.Drained, answer.Detail) { MayHaveMoved = answer.MayHaveMoved, WasMigrated = answer.WasMigrated };
+        return new VmStopped(answer.Drained, answer.Detail)
+        {
+            MayHaveMoved = answer.MayHaveMoved,
+            WasMigrated = answer.WasMigrated,
+            WasKilled = answer.WasKilled,
+        };
     }
 }
 

@@ -33,7 +33,11 @@ public sealed class ReplicationStatusMapper(ClusterState s, View v, Func<MemberN
         return vm with
         {
             Reason = string.Join("; ", new[] { vm.Reason, note }.Where(part => part.Length > 0)),
-            Replication = new(r.Source.Value, (long?)loss?.TotalSeconds, (long?)config.MaxDataLoss?.TotalSeconds, problem, [.. kept]),
+            Replication = new(r.Source.Value, (long?)loss?.TotalSeconds, (long?)config.MaxDataLoss?.TotalSeconds, problem, [.. kept])
+            {
+                LastRunPending = ZfsReplicaHosts.IsLastRunPending(s, name, r),
+                LastRunFailure = ZfsReplicaHosts.LastRunFailure(s, r),
+            },
         };
     }
 }

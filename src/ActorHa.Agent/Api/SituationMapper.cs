@@ -8,6 +8,9 @@ namespace ActorHa.Agent.Api;
 /// <summary>Chooses the headline of an outage, in the order of <see cref="SituationKind"/>.</summary>
 internal static class SituationMapper
 {
+    /// <summary>The alarms below the headline have the others.</summary>
+    private const int MaxReasons = 3;
+
     /// <summary>Null if there is no outage, and while the agent is starting.</summary>
     public static SituationDto? Of(
         DecisionSnapshot now, ClusterReadModel readModel, StatusDto status, Exclusion? exclusion,
@@ -17,9 +20,10 @@ internal static class SituationMapper
         if (exclusion is not null) return Excluded(status, exclusion);
         if (status.Starting) return null;
         if (!status.Quorate) return new LostMajorityMapper(s, v, status, reached) { LastKnownGuests = lastKnownGuests }.Situation;
-        return AfterBoot(s, v, status)
+        var cause = AfterBoot(s, v, status)
             ?? new OutageSummaryMapper(s, v, now.Refusals, readModel, status).Situation
             ?? WithoutProxmoxQuorum(status);
+        return cause is { AreGuestsDown: true } ? cause : WithDownGuests(cause, DownGuests.StayingDown(s, v, now.Refusals), status);
     }
 
     /// <summary>As in "mail is down" or "3 VMs are down".</summary>
@@ -29,6 +33,17 @@ internal static class SituationMapper
     /// <summary>The same situation with its kind and its subjects.</summary>
     public static SituationDto About(this SituationDto situation, SituationKind kind, params IEnumerable<string> subjects) =>
         situation with { Kind = kind.Name(), Subjects = [.. subjects] };
+
+    /// <summary>Puts the guests that are down before a headline that names none.</summary>
+    private static SituationDto? WithDownGuests(SituationDto? cause, IReadOnlyList<DownGuest> down, StatusDto status)
+    {
+        if (down.Count == 0) return cause;
+        var names = down.Select(guest => guest.Vm.Value).ToList();
+        var headline = Count(names, "is down", "are down");
+        var reasons = string.Join(' ', down.Take(MaxReasons).Select(guest => $"{guest.Because.TrimEnd('.')}."));
+        if (cause is null) return new SituationDto(status.Member, headline, reasons, null, true).About(SituationKind.GuestsDown, names);
+        return cause with { Headline = $"{headline}, and {cause.Headline}", Detail = $"{reasons} {cause.Detail}", AreGuestsDown = true };
+    }
 
     private static SituationDto Excluded(StatusDto status, Exclusion exclusion)
     {

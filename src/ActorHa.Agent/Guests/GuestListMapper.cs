@@ -64,8 +64,9 @@ public static class GuestListMapper
         };
 
         // The guest runs, so a forecast's "waits for …" alone would read as its present state.
-        static string AfterFailure(VmForecastDto outcome) =>
-            outcome.Reason.StartsWith("waits ", StringComparison.Ordinal) ? $"after a failure of its host it {outcome.Reason}" : outcome.Reason;
+        static string AfterFailure(VmForecastDto outcome) => outcome.Reason.StartsWith("waits ", StringComparison.Ordinal)
+            ? $"after a failure of its host it {outcome.Reason}"
+            : outcome.Reason;
         static (GuestProtection, string, string?) Protected(string note) => (GuestProtection.Protected, note, null);
         static (GuestProtection, string, string?) Unprotected(string why, string? fix = null) => (GuestProtection.Unprotected, why, fix);
     }
@@ -93,6 +94,7 @@ public static class GuestListMapper
     private static string WhyUnmanaged(ClusterState s, HostGuest guest)
     {
         if (!DriverCapabilities.Of(guest.Driver).HasOtherStarters) return "a QEMU process that ActorHa has not started";
+        if (guest.CopyOf is { } original) return $"not added: it has the identity or a MAC address of {original}, so it is a copy";
         return NewGuests.IsToAdd(s.Config, guest) ? $"not added yet: actorha vm add {guest.Id} says why" : "not added";
     }
 }

@@ -137,6 +137,7 @@ public sealed class FailoverReporter
                 break;
             case VmReleased r:
                 _hosts.Remove(r.Vm);
+                if (r.WasKilled) _open.Find(outage => outage.Vms.ContainsKey(r.Vm))?.Killed.Add(r.Vm);
                 break;
             case VmActive a:
                 Runs(a.Vm, entry.Who, entry.When);

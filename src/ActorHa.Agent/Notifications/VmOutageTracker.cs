@@ -31,6 +31,9 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
     /// <summary>The VMs that go on with a replica.</summary>
     public Dictionary<VmName, VmSourceChanged> Losses { get; } = [];
 
+    /// <summary>The VMs that did not shut down in time.</summary>
+    public HashSet<VmName> Killed { get; } = [];
+
     /// <summary>Adds a VM that has stopped at this time.</summary>
     public void Add(VmName vm, DateTimeOffset at)
     {
@@ -122,6 +125,7 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
         var parts = up.GroupBy(vm => HostOf(state, vm))
             .Select(on => $"{Names([.. on])} {(on.Count() == 1 ? "runs" : "run")} on {on.Key} again");
         if (up.FindAll(Losses.ContainsKey) is [_, ..] behind) parts = parts.Append($"{Names(behind)} lost recent writes");
+        if (up.FindAll(Killed.Contains) is [_, ..] killed) parts = parts.Append($"{Names(killed)} had to be killed");
         if (down.Count == 0) return string.Join("; ", parts.Append(cause));
         var (one, several) = down.Exists(vm => IsSilent(state, vm)) ? ("does not answer", "do not answer") : ("is down", "are down");
         var missing = $"{Names(down)} {(down.Count == 1 ? one : several)}";
@@ -136,6 +140,8 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
         var omitted = up.Count + down.Count - MaxListed;
         if (omitted > 0) results.Add($"{omitted} more VMs are not listed");
         results.AddRange(up.Where(Losses.ContainsKey).Take(MaxListed).Select(vm => Losses[vm].Describe()));
+        var killed = up.Concat(down).Where(Killed.Contains).Take(MaxListed);
+        results.AddRange(killed.Select(vm => $"{vm} did not shut down within its stop-grace, and was killed"));
         var unexplained = stuck.Where(guest => state.Vm(guest.Vm).Waiting is null);
         results.AddRange(unexplained.Select(guest => PlainText.Short(guest.Because)).Distinct().Take(MaxListed));
         return string.Join("; ", results.Concat(details.Where(d => d.Length > 0).Select(d => PlainText.Short(d))));

@@ -12,6 +12,9 @@ internal static class ClusterCommands
     /// <summary>The hosts are shut down after this command, also if a guest does not end.</summary>
     private static readonly TimeSpan StoppedWithin = TimeSpan.FromMinutes(10);
 
+    /// <summary>A UPS's battery may not last longer. A run that is still under way goes on during the shutdown.</summary>
+    private static readonly TimeSpan SentWithin = TimeSpan.FromMinutes(2);
+
     /// <param name="act">Gives a command its action.</param>
     /// <param name="length">The option for a duration.</param>
     public static Command Make(Action<Command, Func<CommandContext, ParseResult, Task<int>>> act, Option<string?> length)
@@ -47,6 +50,7 @@ internal static class ClusterCommands
             var left = status.Vms.Where(vm => vm.Host is not null).ToList();
             if (status.Stopped && left.Count == 0)
             {
+                await AwaitLastRunsAsync(call, status);
                 await call.Terminal.Out.WriteLineAsync("all VMs are stopped: the hosts can be shut down");
                 return ExitCodes.Ok;
             }
@@ -59,6 +63,30 @@ internal static class ClusterCommands
             await Task.Delay(Pause, call.Terminal.Clock, call.Cancel);
         }
     }
+
+    /// <summary>Waits for the last writes of replicated VMs, and names those that were not sent.</summary>
+    private static async Task AwaitLastRunsAsync(CommandContext call, StatusDto status)
+    {
+        var began = call.Terminal.Clock.GetTimestamp();
+        while (MayStillSend(status) && call.Terminal.Clock.GetElapsedTime(began) < SentWithin)
+        {
+            await Task.Delay(Pause, call.Terminal.Clock, call.Cancel);
+            status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
+        }
+
+        foreach (var vm in status.Vms)
+            if (WhyUnsent(vm) is { } why) await call.Terminal.Error.WriteLineAsync(Terminal.Plain(why));
+    }
+
+    private static bool MayStillSend(StatusDto status) =>
+        status is { Quorate: true, Stopped: true } && status.Vms.Any(vm => vm.Replication is { LastRunPending: true });
+
+    private static string? WhyUnsent(VmDto vm) => vm.Replication switch
+    {
+        { LastRunFailure: { } why } r => $"the last replication of {vm.Name} has failed, so it will wait for {r.Source}: {why}",
+        { LastRunPending: true } => $"the last replication of {vm.Name} has not ended yet, and goes on during the shutdown",
+        _ => null,
+    };
 
     private static string? WhyNotWait(StatusDto status, List<VmDto> left, long? entry, TimeSpan waited)
     {

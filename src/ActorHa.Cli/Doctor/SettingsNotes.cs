@@ -7,18 +7,18 @@ namespace ActorHa.Cli.Doctor;
 /// <summary>The advice of <c>doctor</c> on timers and policies. It is no finding, so an upgrade does not change the exit code.</summary>
 internal static class SettingsNotes
 {
-    public static IEnumerable<string> Of(StatusDto status, ClusterConfig config)
+    public static IEnumerable<string> Of(StatusDto status, ClusterConfig config, string proxmoxFiles)
     {
         // There is no configuration yet, or this version cannot read it.
         if (config.Hosts.IsEmpty) return [];
-        return [.. Silence(status), .. PatientSettings(config), .. ShorterTimer(status, config)];
+        return [.. Silence(status), .. PatientSettings(config, proxmoxFiles), .. ShorterTimer(status, config)];
     }
 
     private static IEnumerable<string> Silence(StatusDto status) => status.SilenceWarning is { } warning ? [$"Note: {warning}."] : [];
 
-    private static IEnumerable<string> PatientSettings(ClusterConfig config)
+    private static IEnumerable<string> PatientSettings(ClusterConfig config, string proxmoxFiles)
     {
-        var missing = NewSiteKeys.MissingIn(config).ToList();
+        var missing = NewSiteKeys.MissingIn(config).Concat(NewSiteKeys.MissingStopGraces(config, proxmoxFiles)).ToList();
         if (missing.Count == 0) yield break;
         yield return "Note: a new site gets settings that this one lacks.";
         foreach (var key in missing) yield return $"  {key.Key}: {key.Effect}";

@@ -22,8 +22,8 @@ internal static class ConfigKeySetter
             var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
             if (!parsed.GetRequiredValue(settings).All(setting => MayBeSet(setting, current.Config)))
                 throw new BadRequestException(
-                    "only timers, policies, accepted-risks, and feed-for and takeover-within of a configured watchdog can be set: "
-                    + "use actorha vm set, or config edit");
+                    "only timers, policies, accepted-risks, a watchdog's feed-for and takeover-within, and a VM's stop-grace and "
+                    + "wait-for-host can be set: use actorha vm set, or config edit");
             return await ApplyAsync(current, parsed.GetRequiredValue(settings), ConfigEdits.SetKey);
         });
         return set;
@@ -35,6 +35,7 @@ internal static class ConfigKeySetter
         ["timers" or "policies" or "accepted-risks", ..] => true,
         ["hosts", var name, "watchdog", "feed-for" or "takeover-within"] =>
             config.Hosts.Any(host => host.Key.Value == name && host.Value.Watchdog is not null),
+        ["vms", var name, "stop-grace" or "wait-for-host"] => config.Vms.ContainsKey(new(name)),
         _ => false,
     };
 

@@ -1,3 +1,4 @@
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Hocon;
 
@@ -14,6 +15,9 @@ public static class NewSiteKeys
 
     /// <summary>The accepted risk of a site that has chosen its own <c>feed-for</c>.</summary>
     public const string WatchdogTimes = "watchdog-times";
+
+    /// <summary>The accepted risk of a site whose guests get less time to shut down than their hypervisor would give them.</summary>
+    public const string ShortStopGrace = "short-stop-grace";
 
     private static readonly NewSiteKey SuspectAfter = new(
         "timers.suspect-after",
@@ -56,12 +60,35 @@ public static class NewSiteKeys
         foreach (var key in config.Hosts.Keys.SelectMany(host => OfWatchdog(config, host))) yield return key;
     }
 
+    /// <summary>
+    /// The <c>stop-grace</c> of each guest that has less than its hypervisor would give it. A preemptible guest is left out, because a
+    /// failover waits for its stop.
+    /// </summary>
+    /// <param name="config">The configuration in force.</param>
+    /// <param name="proxmoxFiles">The path of <c>/etc/pve</c>.</param>
+    public static IEnumerable<NewSiteKey> MissingStopGraces(ClusterConfig config, string proxmoxFiles)
+    {
+        if (config.AcceptedRisks.Contains(ShortStopGrace)) yield break;
+        foreach (var (name, vm) in config.Vms.Where(vm => !vm.Value.Preemptible))
+        {
+            if (ShutdownTimeOf(vm, proxmoxFiles) is not { } time || time <= vm.StopGrace) continue;
+            var effect = $"It is killed after {Spans.Of(vm.StopGrace)} of its shutdown, where its hypervisor would wait {Spans.Of(time)}.";
+            yield return new($"vms.{name}.stop-grace", Units.Print(time), effect, ShortStopGrace);
+        }
+    }
+
     /// <summary>The keys below <c>cluster</c> that <see cref="WitnessDistance.Fit"/> changes, with their new values.</summary>
     public static IEnumerable<(string Key, string Value)> ForDistance(Timers timers, TimeSpan roundTrip)
     {
         var fitting = WitnessDistance.Fit(timers, roundTrip);
         if (fitting.Challenge != timers.Challenge) yield return ("timers.challenge", Units.Print(fitting.Challenge));
         if (fitting.SuspectAfter != timers.SuspectAfter) yield return ("timers.suspect-after", Units.Print(fitting.SuspectAfter));
+    }
+
+    private static TimeSpan? ShutdownTimeOf(VmConfig vm, string proxmoxFiles)
+    {
+        if (ProxmoxGuestKind.Of(vm.Driver) is { } kind) return ProxmoxShutdownTime.Read(proxmoxFiles, kind, vm.Definition);
+        return vm.Driver == "libvirt" ? NewSiteSettings.LibvirtStopGrace : null;
     }
 
     private static IEnumerable<NewSiteKey> MissingPatience(ClusterConfig config)

@@ -107,11 +107,14 @@ public sealed class LibvirtDomain
         }
     }
 
+    /// <summary>Those of its network cards, in lower case.</summary>
+    public IEnumerable<string> MacAddresses =>
+        _domain.Descendants("mac").Select(mac => ((string?)mac.Attribute("address"))?.ToLowerInvariant()).OfType<string>();
+
     /// <summary>The domain's disks and network addresses, which another VM might name as well.</summary>
     internal IEnumerable<VmResource> Resources()
     {
-        foreach (var mac in _domain.Descendants("mac").Select(m => (string?)m.Attribute("address")).OfType<string>())
-            yield return VmResource.Address(mac);
+        foreach (var mac in MacAddresses) yield return VmResource.Address(mac);
         foreach (var disk in _domain.Descendants("disk"))
             if (PlaceOf(disk.Element("source")) is { } place) yield return new(place, "disk", MayShare(disk));
         foreach (var place in VariableStores()) yield return new(place, "UEFI variable store");

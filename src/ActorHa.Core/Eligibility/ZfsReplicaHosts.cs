@@ -38,6 +38,14 @@ public static class ZfsReplicaHosts
         return r.StepOf(s, host) is not null || IsToMigrate(s, vm, r) || TargetOfLastRun(s, vm, r) is not null;
     }
 
+    /// <summary>Whether the last run of a stopped VM's job is due or under way.</summary>
+    public static bool IsLastRunPending(ClusterState s, VmName vm, VmReplication r) =>
+        s.IsGoingDown(r.Source) && (r.StepOf(s, r.Source)?.Step.Action == ReplicationAction.Send || TargetOfLastRun(s, vm, r) is not null);
+
+    /// <summary>Why that run has failed; null = it has not.</summary>
+    public static string? LastRunFailure(ClusterState s, VmReplication r) =>
+        s.IsGoingDown(r.Source) && r.On(r.Source).Failed is { Step.Action: ReplicationAction.Send } failed ? failed.Reason : null;
+
     /// <summary>
     /// The host that is to get the last writes of a stopped VM, because its source is going down and cannot migrate it; null = none.
     /// It is tried once, since the source may be on a battery.
@@ -149,7 +157,8 @@ public static class ZfsReplicaHosts
         if (JoinAdvice(s, r) is { } join) return hasNoWayOut ? $"{join}{lacks}" : $"{join}. Once it is off, {wayOut}{lacks}";
 
         var back = $"{SilenceOf(s, r)}Bring {r.Source} back";
-        return hasNoWayOut ? $"{back}{lacks}" : $"{back} to lose nothing, or {wayOut}{lacks}";
+        var first = s.Host(r.Source).IsLiving ? $"run actorha power off {r.Source}, after which " : "";
+        return hasNoWayOut ? $"{back}{lacks}" : $"{back} to lose nothing, or {first}{wayOut}{lacks}";
     }
 
     /// <summary>

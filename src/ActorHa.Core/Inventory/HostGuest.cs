@@ -37,6 +37,10 @@ public sealed record HostGuest(string Driver, string Id, string Name)
     /// <summary>A person has marked it in its hypervisor as one that is to be protected.</summary>
     public bool IsTagged { get; init; }
 
+    /// <summary>The managed VM whose identity or MAC address it has, as a restored backup does; null = none.</summary>
+    [Since("0.8.0")]
+    public VmName? CopyOf { get; init; }
+
     /// <summary>Its key in its host's inventory.</summary>
     [JsonIgnore]
     public string Key => $"{Driver}/{Id}";

@@ -35,6 +35,8 @@ public static class NewGuests
     public static bool IsToAdd(ClusterConfig config, HostGuest guest)
     {
         if (!DriverCapabilities.Of(guest.Driver).HasOtherStarters || IsIgnored(config, guest)) return false;
+        // A copy would be started again and again, with the addresses of its original.
+        if (guest.CopyOf is not null) return false;
         return guest.IsTagged || config.Policies.NewGuests == NewGuestPolicy.Protect;
     }
 

@@ -91,6 +91,9 @@ public sealed class Feature
     /// <summary>Outdated disks are copied aside instead of renamed, and a host's report says whether it lacks a disk.</summary>
     public static Feature CopiesAside { get; } = new("0.8.0");
 
+    /// <summary>The inventory says which unmanaged guests are copies of managed ones.</summary>
+    public static Feature GuestCopies { get; } = new("0.8.0");
+
     /// <summary>Its name in a message.</summary>
     public string Name { get; }
 

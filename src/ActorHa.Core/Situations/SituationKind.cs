@@ -25,6 +25,9 @@ public enum SituationKind
 
     /// <summary>Proxmox VE has no quorum on a running host.</summary>
     NoProxmoxQuorum,
+
+    /// <summary>Guests stay down for a cause of their own.</summary>
+    GuestsDown,
 }
 
 /// <summary>The names of <see cref="SituationKind"/>s in the API.</summary>

@@ -44,6 +44,19 @@ public static class DownGuests
         return down.ToImmutable();
     }
 
+    /// <summary>
+    /// The guests with which the headline begins: those that need a person, and those that were reported so and are being tried again.
+    /// </summary>
+    public static ImmutableArray<DownGuest> StayingDown(ClusterState s, View v, IReadOnlyList<Refusal> refusals)
+    {
+        if (!v.Quorate || s.IsObserving || s.IsStopped) return [];
+        var retried =
+            from vm in s.Config.Vms.Keys
+            where s.Vm(vm) is { Wanted: true, Active: false, Tries: > 0 } && s.Maintenance is null
+            select new DownGuest(vm, null, $"{vm} has failed on every host, and is being tried again");
+        return [.. NeedingAPerson(s, v, refusals).Concat(retried).DistinctBy(guest => guest.Vm)];
+    }
+
     /// <summary>Whether the guest's host has stopped responding, and is not proven off.</summary>
     public static bool IsLost(ClusterState s, View v, VmName vm)
     {

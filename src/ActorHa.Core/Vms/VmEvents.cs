@@ -120,6 +120,10 @@ public sealed record VmTriedAgain(VmName Vm, int Tries) : Event
 /// <summary>The owner has released it: the process is reaped, the page cache flushed, and no earlier start can take effect.</summary>
 public sealed record VmReleased(VmName Vm, Epoch Epoch, bool GaveUp) : Event
 {
+    /// <summary>Its guest did not shut down within its <c>stop-grace</c>.</summary>
+    [Since("0.8.0")]
+    public bool WasKilled { get; init; }
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.Vm(Vm).Epoch != Epoch || s.Vm(Vm).Owner is not { } owner
         ? s

@@ -39,12 +39,7 @@ internal static class VmRules
                 no.Say(vm.Value, $"{vm} is not released by {v.Self} before its new disks are recorded");
                 continue;
             }
-            var gaveUp = s.HasFailedTooOften(vm);
-            // The message distinguishes a VM that has failed from one that was stopped on request.
-            var left = gaveUp ? $"is released by {v.Self}" : $"has stopped on {v.Self}";
-            var noted = gaveUp ? LeftHosts.Note(s, vm, v.Self, LeaveCause.StartFailed) : [];
-            var search = seen.MayHaveMoved ? Searches.Begin(s, v, vm) : [];
-            return Decision.Record("release", $"{vm} {left}: {reason}", [.. search, new VmReleased(vm, state.Epoch, gaveUp), .. noted]);
+            return Released(s, v, own, reason);
         }
         return null;
     }
@@ -86,6 +81,20 @@ internal static class VmRules
                     placed.Vm.Value,
                     $"{placed.Vm} waits for the agent of {host}, which has power: it may run there already (or actorha power off {host})");
         return null;
+    }
+
+    private static Decision Released(ClusterState s, View v, in SeenVm own, string reason)
+    {
+        var (vm, state, seen, _) = own;
+        var gaveUp = s.HasFailedTooOften(vm);
+        // The message distinguishes a VM that has failed from one that was stopped on request.
+        var left = gaveUp ? $"is released by {v.Self}" : $"has stopped on {v.Self}";
+        var killed = seen.WasKilled ? $"; it did not shut down within its stop-grace of {Spans.Of(s.StopGraceOf(vm))}, and was killed" : "";
+        var released = new VmReleased(vm, state.Epoch, gaveUp) { WasKilled = seen.WasKilled };
+        if (!s.AllRead(released)) released = released with { WasKilled = false };
+        var noted = gaveUp ? LeftHosts.Note(s, vm, v.Self, LeaveCause.StartFailed) : [];
+        var search = seen.MayHaveMoved ? Searches.Begin(s, v, vm) : [];
+        return Decision.Record("release", $"{vm} {left}: {reason}{killed}", [.. search, released, .. noted]);
     }
 
     /// <summary>The reason for a stop has passed, and no start has followed. The VM would count as stopping for ever.</summary>

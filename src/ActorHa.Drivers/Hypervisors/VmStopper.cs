@@ -8,6 +8,8 @@ namespace ActorHa.Drivers.Hypervisors;
 internal sealed class VmStopper(
     HypervisorOptions options, HostBackends backends, BlockingSystemCalls kernel, VmProcessMonitor processes, VmStorageControl storage)
 {
+    private const string Killed = "killed";
+
     // How long a stop waits for what only the hypervisor's daemon knows of a process. It takes milliseconds, unless the daemon hangs.
     private static readonly TimeSpan RefreshBeforeShutdown = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RefreshBeforeKill = TimeSpan.FromMilliseconds(250);
@@ -39,6 +41,7 @@ internal sealed class VmStopper(
         var outcomes = new List<string>();
         var stuck = new List<string>();
         var handled = new HashSet<WatchedVm>();
+        var wasKilled = false;
         List<VmProcess> found;
         // The first pass ends the watched processes, which works even if the process table cannot be read. The second pass ends what the
         // scan has found in addition. ActorHa starts only one process for a VM, but none may survive a stop.
@@ -48,6 +51,7 @@ internal sealed class VmStopper(
             {
                 var how = await EndAsync(watched, grace, queue, endGrace, cancel);
                 var pid = watched.Process.Pid;
+                wasKilled |= how == Killed && grace > TimeSpan.Zero;
                 if (how is not null) outcomes.Add($"pid {pid} {how}");
                 else stuck.Add($"pid {pid} was killed but has not exited: {VmProcessMonitor.KernelStateOf(pid)}");
             }
@@ -74,7 +78,8 @@ internal sealed class VmStopper(
         foreach (var one in backends.All)
             if (await one.SettleAsync(vm, cancel) is { } open) return new StopAnswer(vm, false, $"gone, but {open}");
         if (await storage.ReleaseAfterStopAsync(vm, cancel) is { } held) return new StopAnswer(vm, false, $"gone, but {held}");
-        return new StopAnswer(vm, true, outcomes.Count == 0 ? "it does not run" : $"{string.Join(", ", outcomes)}; flushed");
+        var detail = outcomes.Count == 0 ? "it does not run" : $"{string.Join(", ", outcomes)}; flushed";
+        return new StopAnswer(vm, true, detail) { WasKilled = wasKilled };
     }
 
     /// <summary>Ends one process, and returns how it ended; null if it has not exited.</summary>
@@ -89,7 +94,7 @@ internal sealed class VmStopper(
             await Task.WhenAny(queue.ListAsync(watched.Process.Pid, kernel.OpenFiles), Task.Delay(kernel.ListTimeout, cancel));
         cancel.ThrowIfCancellationRequested();
         watched.ExpectExit();
-        var how = "killed";
+        var how = Killed;
         if (grace > TimeSpan.Zero && await AskGuestAsync(watched, grace, endGrace, cancel)) how = "the guest shut down";
         else watched.Kill();
         await Task.WhenAny(watched.Ended, Task.Delay(options.KillTimeout, cancel));

@@ -174,6 +174,7 @@ internal sealed class ProxmoxImport(ImportFileReader reader, ImportReport report
         report.Changed(config.AtOf("onboot"), config["onboot"] is "1"
             ? $"{vm.Name}: ActorHa starts it, not its host at boot: onboot is set to 0 while the VM is managed, and restored afterwards"
             : $"{vm.Name} was not started with its host; {whenStopped}");
+        vm.StopGrace = ProxmoxShutdownTime.Of(config["startup"]);
         if (config["startup"] is { } order) _startup.Read(order, config.AtOf("startup"), vm);
     }
 

@@ -19,7 +19,6 @@ internal sealed class ProxmoxStartup(ImportReport report)
             if (!_steps.TryGetValue(order, out var those)) _steps[order] = those = [];
             those.Add((vm, at));
         }
-        if (NumberParser.Whole(others.GetValueOrDefault("down"), 1, 3600) is { } down) vm.StopGrace = TimeSpan.FromSeconds(down);
         if (others.GetValueOrDefault("up") is { } up and not "0")
             report.LeftOut(at, $"up={up} of {vm.Name}: the next one waits until it runs and its probes answer, not for a fixed time");
     }

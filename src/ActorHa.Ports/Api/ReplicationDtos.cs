@@ -11,6 +11,12 @@ public sealed record ReplicationDto(
 {
     /// <summary>Whether a replica is within its bound.</summary>
     public bool IsProtected => Problem is null;
+
+    /// <summary>Whether the last writes of a VM that has stopped with the cluster or its host are yet to be sent.</summary>
+    public bool LastRunPending { get; init; }
+
+    /// <summary>Why they could not be sent; null unless that has failed.</summary>
+    public string? LastRunFailure { get; init; }
 }
 
 /// <summary>A VM's former disks, which a host has kept after a failover.</summary>

@@ -160,6 +160,16 @@ public sealed class FailoverReporterTests
     }
 
     [Fact]
+    public void A_guest_that_was_killed_at_a_shutdown_is_named()
+    {
+        _story.ShutsDown(Applejack, killed: Mail);
+        foreach (var vm in new[] { Mail, Lists }) _story.Starts(vm, Rainbowdash);
+        var item = Assert.Single(Read());
+        Assert.Equal("lists, mail run on rainbowdash again; mail had to be killed; applejack was shut down", item.Headline);
+        Assert.Contains("mail did not shut down within its stop-grace, and was killed", item.Text);
+    }
+
+    [Fact]
     public void A_vm_that_an_operator_stops_meanwhile_is_not_waited_for()
     {
         _story.IsFenced(Applejack);

@@ -88,13 +88,13 @@ internal sealed class JournalStory
 
     public void Fails(VmName vm) => Record(State.Vm(vm).Owner!.Host, $"{vm} has ended", new VmFailed(vm, State.Vm(vm).Epoch, "code 1"));
 
-    public void ShutsDown(MemberName host)
+    public void ShutsDown(MemberName host, VmName? killed = null)
     {
         Record(host, $"{host} is being shut down", new HostLeaving(host, State.Host(host).Joined));
         foreach (var (vm, state) in State.Vms.Where(vm => State.Owns(host, vm.Key)))
         {
             Record(host, "", new VmStopping(vm, state.Epoch, Run, "shutdown"));
-            Record(host, "", new VmReleased(vm, state.Epoch, GaveUp: false));
+            Record(host, "", new VmReleased(vm, state.Epoch, GaveUp: false) { WasKilled = vm == killed });
         }
     }
 }

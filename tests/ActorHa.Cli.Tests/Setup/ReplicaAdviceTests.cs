@@ -44,6 +44,25 @@ public sealed class ReplicaAdviceTests
     }
 
     [Fact]
+    public async Task The_offered_settings_of_a_guest_are_accepted_by_config_set()
+    {
+        await using var agent = await FakeAgent.StartAsync();
+        agent.Answers["GET /config"] = new ConfigDto(7, "", """
+            cluster {
+              name = office, witnesses = [ witness ]
+              hosts { ash { memory = 2G, fencing = [] }, birch { memory = 2G, fencing = [] } }
+              vms.mail { driver = proxmox, definition = 101, max-data-loss = 10m }
+            }
+            """);
+        agent.Answers[$"POST {ApiContract.ConfigApply}"] = new CommandResult(true, "applied");
+
+        var (code, _, error) = await Run.Plain(agent, "config", "set", "vms.mail.wait-for-host=3m", "vms.mail.stop-grace=3m");
+
+        Assert.True(code == ExitCodes.Ok, error);
+        Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "config", "set", "vms.other.stop-grace=3m")).Code);
+    }
+
+    [Fact]
     public void A_kept_copy_is_named_with_its_age_and_size()
     {
         var status = WithReplicas(new KeptCopyDto("20270114-093012", "rainbowdash", [], 3 << 20));

@@ -37,6 +37,21 @@ public sealed class HeadlineTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_guest_that_fails_on_both_hosts_stays_in_the_headline_while_it_is_tried_again()
+    {
+        using var site = HeadlineState.Named("healthy").Begin();
+        foreach (var host in new[] { SimulatedOutage.First, SimulatedOutage.Second }) site[host].CannotStart.Add(new("mail"));
+        site[SimulatedOutage.First].End(new("mail"));
+        site.Run(120);
+
+        for (var seconds = 0; seconds < 600; seconds += 5)
+        {
+            Assert.Equal("mail is down", site.Views.Picture().Status.Situation?.Headline);
+            site.Run(5);
+        }
+    }
+
+    [Fact]
     public void A_notification_begins_with_the_headline()
     {
         using var site = HeadlineState.Named("a pulled cord").Begin();

@@ -96,7 +96,7 @@ public sealed class BackendContractTests
         Assert.True(started.Started, started.Detail);
         var since = Stopwatch.GetTimestamp();
         var stopped = await agent.StopAsync(world.Vm, TimeSpan.FromSeconds(0.5), None);
-        Assert.Equal(new StopAnswer(world.Vm, true, $"pid {started.Pid} killed; flushed"), stopped);
+        Assert.Equal(new StopAnswer(world.Vm, true, $"pid {started.Pid} killed; flushed") { WasKilled = true }, stopped);
         Assert.True(Stopwatch.GetElapsedTime(since) >= TimeSpan.FromSeconds(0.5));
     });
 

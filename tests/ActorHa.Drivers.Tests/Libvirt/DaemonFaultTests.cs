@@ -68,7 +68,7 @@ public sealed class DaemonFaultTests
             if (isKilled) await bench.Daemon.KillAsync();
             else await bench.Daemon.RestartAsync();
             var stopped = await stopping.WaitAsync(Grace);
-            Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), stopped);
+            Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed") { WasKilled = true }, stopped);
             if (isKilled) bench.Daemon.Begin();
         }
     }
@@ -85,7 +85,7 @@ public sealed class DaemonFaultTests
         var next = bench.Agent();
         Assert.Contains(new FoundVm(bench.Vm, new Epoch(7), started.Pid), await next.FindAsync(None));
         var stopped = await next.StopAsync(bench.Vm, TimeSpan.FromSeconds(1), None);
-        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), stopped);
+        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed") { WasKilled = true }, stopped);
         Assert.Equal(started.Pid, (await bench.NoticeAsync(agent, VmNoticeKind.Exited)).Pid);
 
         bench.Daemon.Begin();

@@ -63,7 +63,7 @@ public sealed class PrerequisitesTests : IDisposable
     public void A_configuration_with_the_same_version_is_read_again_only_after_a_restart_of_the_file_system()
     {
         Write("/etc/pve/.vmlist", """{"ids": {"101": {"node": "hostb", "type": "qemu", "version": 7}}}""");
-        var guests = new ProxmoxNodeInventory(_files, Self);
+        var guests = new ProxmoxNodeInventory(_files, new(_files, new(_ => null)), Self);
         Assert.Equal(["mail", "mail", "blog"], new[] { Listed("mail", 100), Listed("lists", 100), Listed("blog", 200) });
 
         string Listed(string name, int started)
@@ -270,6 +270,47 @@ public sealed class PrerequisitesTests : IDisposable
         var file = Read("efidisk0: nas:101/a.raw", "scsi0: nas:101/b.raw", "scsi1: nas:101/c.raw,cache=writeback", "scsi2: san:d");
         var files = ProxmoxDisks.Files(file, _files.Storages()).Select(one => (Path.GetFileName(one.Path), one.IsCached));
         Assert.Equal([("a.raw", true), ("b.raw", false), ("c.raw", true)], files);
+    }
+
+    [Theory]
+    [InlineData("1", "tag=20", null)]
+    [InlineData("1", "tag=1", null)]
+    [InlineData("1", "tag=105", null)]
+    [InlineData("1", "tag=30", "VLAN 30 in bridge-vids of vmbr1 (net0)")]
+    [InlineData("1", "trunks=10;30;40-50", "VLAN 30, 40-50 in bridge-vids of vmbr1 (net0)")]
+    [InlineData("1", "trunks=2-4094", null)]
+    [InlineData("0", "tag=30", null)]
+    [InlineData("0", "trunks=10", "a VLAN-aware bridge vmbr1 (net0)")]
+    public void A_bridge_must_carry_the_vlans_of_a_card(string isAware, string vlans, string? missing)
+    {
+        Write("/sys/class/net/vmbr1/bridge/vlan_filtering", $"{isAware}\n");
+        Write("/etc/network/interfaces", "iface vmbr1 inet manual\n\tbridge-vids 10 20 100-110\n\niface vmbr2\n\tbridge-vids 30\n");
+        Assert.Equal(missing, Missing($"net0: virtio=02:00:00:00:01:01,bridge=vmbr1,{vlans}").SingleOrDefault());
+    }
+
+    [Theory]
+    [InlineData("id=8086:1234,iommugroup=7,subsystem-id=8086:0001", null)]
+    [InlineData("id=8086:1234,iommugroup=0", "its iommugroup is 7, not 0")]
+    [InlineData("id=10de:1234,iommugroup=7", "its id is 8086:1234, not 10de:1234")]
+    [InlineData("id=8086:1234,subsystem-id=8086:0002", "its subsystem-id is 8086:0001, not 8086:0002")]
+    public void A_mapped_pci_device_must_be_the_one_that_was_mapped(string map, string? difference)
+    {
+        if (OperatingSystem.IsWindows()) return;
+        const string device = "/sys/bus/pci/devices/0000:00:02.0";
+        Write("/etc/pve/mapping/pci.cfg", $"graphics\n\tmap {map},node=hostb,path=0000:00:02.0\n");
+        (string, string)[] ids = [("vendor", "8086"), ("device", "1234"), ("subsystem_vendor", "8086"), ("subsystem_device", "0001")];
+        foreach (var (name, id) in ids) Write($"{device}/{name}", $"0x{id}\n");
+        File.CreateSymbolicLink($"{_root}{device}/iommu_group", "../../../kernel/iommu_groups/7");
+
+        var expected = difference is null ? null : $"the device of pci mapping graphics (hostpci0: {difference})";
+        Assert.Equal(expected, Missing("hostpci0: mapping=graphics").SingleOrDefault());
+    }
+
+    [Fact]
+    public void Another_usb_device_in_the_mapped_port_does_not_count()
+    {
+        Write("/etc/pve/mapping/usb.cfg", "key\n\tmap id=1050:0407,node=hostb,path=1-2\n");
+        Assert.Equal(["the device of usb mapping key (usb0: its id is 046d:c52b, not 1050:0407)"], Missing("usb0: mapping=key"));
     }
 
     private static VmFile Read(params string[] lines) => new(new MemberName("hosta"), string.Join('\n', lines));

@@ -163,7 +163,7 @@ public class QemuTests
 
         var since = Stopwatch.GetTimestamp();
         var stopped = await driver.StopAsync(bench.Vm, TimeSpan.FromSeconds(0.3), None);
-        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), stopped);
+        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed") { WasKilled = true }, stopped);
         Assert.True(Stopwatch.GetElapsedTime(since) >= TimeSpan.FromSeconds(0.3));
     }
 

@@ -21,6 +21,7 @@ public sealed class RefusedStartTests
     [InlineData(null, "VM is locked (backup)")]
     [InlineData(null, "storage 'nas' is not online")]
     [InlineData(null, "no answer within 180 s")]
+    [InlineData(null, "kvm: -accel kvm: failed to initialize kvm: Cannot allocate memory")]
     public void Only_the_hosts_own_hardware_and_version_count(string? lack, string output) =>
         Assert.Equal(lack, HostRefusal.In(output)?.Lack.ToString());
 

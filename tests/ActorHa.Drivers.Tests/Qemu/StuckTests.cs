@@ -339,7 +339,7 @@ public class StuckTests
         var driver = bench.Driver();
         var since = Stopwatch.GetTimestamp();
         var stopped = await driver.StopAsync(bench.Vm, TimeSpan.FromSeconds(0.5), None);
-        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {mute.Id} killed; flushed") with { MayHaveMoved = true }, stopped);
+        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {mute.Id} killed; flushed") { MayHaveMoved = true, WasKilled = true }, stopped);
         Assert.True(Stopwatch.GetElapsedTime(since) >= TimeSpan.FromSeconds(0.5), "it was killed before its grace was over");
     }
 

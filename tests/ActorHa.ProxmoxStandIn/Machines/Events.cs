@@ -43,7 +43,7 @@ internal sealed class Events(StandInNode node)
                 using var json = JsonDocument.Parse(line);
                 if (!json.RootElement.TryGetProperty("event", out var name) || name.GetString() != "SHUTDOWN") continue;
                 (clean, guest) = (true, json.RootElement.GetProperty("data").GetProperty("guest").GetBoolean());
-                socket.Send(Encoding.UTF8.GetBytes("{\"execute\":\"quit\"}\n"));
+                if (!node.IsStopped("qmeventd")) socket.Send(Encoding.UTF8.GetBytes("{\"execute\":\"quit\"}\n"));
             }
         }
         catch (Exception e) when (e is IOException or SocketException)

@@ -40,6 +40,7 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         ("cord-1", PullCordAsync),
         ("cord-2", PullCordAsync),
         .. OnlyIf(reference.WaitsForHost, "dead", StayDeadAsync),
+        .. OnlyIf(reference.WaitsForHost, "ups-one-off", LeaveOneOffAfterUpsAsync),
         .. OnlyIf(description.DirectLink, "cable", LoseCableAsync),
     ];
 
@@ -157,6 +158,28 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
             Console.ExecuteAsync(member, member == "witness" ? "/bin/systemctl poweroff" : $"sh -c '{onHosts}'")));
         await AwaitAsync("all to be off", async () => (await _lab.StatusAsync()).Hosts.All(member => !member.Power));
         foreach (var isIn in (bool[])[false, true]) await Task.WhenAll(Members.Select(member => SetCordAsync(member, isIn)));
+        return new(SiteFiles.Vms);
+    }
+
+    /// <summary>
+    /// Each host has a replicated guest, and is shut down without a wait for <c>cluster stop</c>, so only the order of the units lets the
+    /// last runs end. A guest starts on the other host without a person only if its run has ended.
+    /// </summary>
+    private async Task<EventPrice> LeaveOneOffAfterUpsAsync()
+    {
+        var late = (await HostOfMailAsync()).Name;
+        await Console.TryAsync(late, $"vm move lists {SiteMachines.Hosts.Single(host => host != late)}");
+        await settle();
+        await Console.ExecuteAsync(late, "timeout 2 actorha cluster stop --yes --for 30m");
+        await Task.WhenAll(SiteMachines.Hosts.Select(host => Console.ExecuteAsync(host, "systemctl poweroff")));
+        foreach (var host in SiteMachines.Hosts) await AwaitAsync($"{host} to be off", async () => !(await _lab.StatusAsync())[host].Power);
+        var history = await Console.RunAsync("witness", "history --limit 100");
+        foreach (var host in SiteMachines.Hosts) Assert.Matches($"{host} has every write", history);
+
+        foreach (var host in SiteMachines.Hosts) await SetCordAsync(host, isIn: false);
+        await SetCordAsync(SiteMachines.Hosts.Single(host => host != late), isIn: true);
+        await AwaitFailoverAsync(late);
+        await SetCordAsync(late, isIn: true);
         return new(SiteFiles.Vms);
     }
 

@@ -89,7 +89,19 @@ internal abstract class ProxmoxNodes(SiteMachines machines) : ReferenceSite(mach
             [Install]
             WantedBy=multi-user.target
             END
-            systemctl enable --quiet --now pve-cluster
+            for service in ssh qmeventd; do cat >/etc/systemd/system/$service.service <<END
+            [Unit]
+            After=pve-cluster.service
+            [Service]
+            Type=oneshot
+            RemainAfterExit=yes
+            ExecStart=rm -f /run/qemu-server/$service.stopped
+            ExecStop=touch /run/qemu-server/$service.stopped
+            [Install]
+            WantedBy=multi-user.target
+            END
+            done
+            systemctl enable --quiet --now pve-cluster ssh qmeventd
             """);
     }
 

@@ -88,6 +88,9 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     /// <summary>VMs whose process does not die (uninterruptible sleep).</summary>
     public HashSet<VmName> Unkillable { get; } = [];
 
+    /// <summary>VMs whose guest does not shut down when it is asked to.</summary>
+    public HashSet<VmName> IgnoresButton { get; } = [];
+
     /// <summary>Shared storage takes nothing here: searches, starts and flushes hang.</summary>
     public bool StorageStalls { get; set; }
 

@@ -153,6 +153,7 @@ public sealed class Player
             case "cannot-start": w.Member.Machine.CannotStart.Add(new VmName(w[2])); break;
             case "can-start": w.Member.Machine.CannotStart.Remove(new VmName(w[2])); break;
             case "cannot-kill": w.Member.Machine.Unkillable.Add(new VmName(w[2])); break;
+            case "ignores-button": w.Member.Machine.IgnoresButton.Add(new VmName(w[2])); break;
             case "can-kill": w.Member.Machine.Unkillable.Remove(new VmName(w[2])); break;
             case "vm": Vm(w); break;
             case "maintenance": _world.Admin.Command(new SetMaintenance(w.Is(1, "on", "off"), w.Count > 2 ? w.Seconds(2) : null, "operator")); break;

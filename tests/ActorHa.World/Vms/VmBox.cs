@@ -181,7 +181,9 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
     private void Stop(TimeSpan grace, int life)
     {
         // A guest that hears the power button needs a second; a kill is quick.
-        WhenUnlocked(grace > TimeSpan.Zero ? TimeSpan.FromSeconds(1) : TimeSpan.FromMilliseconds(20), () =>
+        var isKilled = grace > TimeSpan.Zero && _machine.IgnoresButton.Contains(vm);
+        var usualTime = grace > TimeSpan.Zero ? TimeSpan.FromSeconds(1) : TimeSpan.FromMilliseconds(20);
+        WhenUnlocked(isKilled ? grace : usualTime, () =>
         {
             if (_machine.Unkillable.Contains(vm) || _machine.StorageStalls)
             {
@@ -195,7 +197,8 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
             var moved = (_machine.Processes.Find(p => p.Vm == vm) ?? _newest)?.Guest.HasMoved == true;
             _machine.End(vm);
             member.Storage.Release(vm);
-            Answer(life, new VmStopped(true, "stopped") { MayHaveMoved = moved, WasMigrated = member.Hypervisor.WasMigrated(vm) });
+            var wasMigrated = member.Hypervisor.WasMigrated(vm);
+            Answer(life, new VmStopped(true, "stopped") { MayHaveMoved = moved, WasMigrated = wasMigrated, WasKilled = isKilled });
         });
     }
 

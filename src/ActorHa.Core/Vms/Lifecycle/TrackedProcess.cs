@@ -18,6 +18,9 @@ internal sealed class TrackedProcess
     /// <summary>The process ended unobserved, or in the way that a migration ends it, so its guest may run on another host.</summary>
     public bool MayHaveMoved { get; private set; }
 
+    /// <summary>See <see cref="VmStopped.WasKilled"/>.</summary>
+    public bool WasKilled { get; private set; }
+
     /// <summary>The hypervisor's task that ended the process.</summary>
     public HypervisorTask? EndedBy { get; private set; }
 
@@ -43,6 +46,7 @@ internal sealed class TrackedProcess
     {
         if (stopped.MayHaveMoved) MayHaveMoved = true;
         if (stopped.Drained) MayRun = false;
+        WasKilled |= stopped.WasKilled;
     }
 
     /// <summary>A scan has found no process.</summary>
@@ -60,6 +64,7 @@ internal sealed class TrackedProcess
         Pid = pid;
         Epoch = epoch;
         MayHaveMoved = false;
+        WasKilled = false;
         EndedBy = null;
         MigratedUnder = null;
     }

@@ -345,6 +345,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
             DisksEpoch = disks is null ? null : _process.Epoch,
             Activity = _migration.IsWorking ? _activity with { IsBusy = true } : _activity,
             EndedBy = _process.EndedBy,
+            WasKilled = _process.WasKilled,
             Migration = _migration.Report,
             Replicated = _orders.Replicated,
             MigrationSince = _migration.Report.Steps.IsEmpty ? default : _migratedAt,

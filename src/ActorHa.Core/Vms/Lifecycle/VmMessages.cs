@@ -42,6 +42,9 @@ public sealed record VmStopped(bool Drained, string Detail) : VmMessage
 
     /// <summary>Its hypervisor says that a completed migration ended the process.</summary>
     public bool WasMigrated { get; init; }
+
+    /// <summary>The guest was given time to shut down, did not, and was killed.</summary>
+    public bool WasKilled { get; init; }
 }
 
 /// <summary>The process has ended.</summary>

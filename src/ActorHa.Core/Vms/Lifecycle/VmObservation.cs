@@ -39,6 +39,9 @@ public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Ord
     /// <summary>The task that ended its last process here; null = none did.</summary>
     public HypervisorTask? EndedBy { get; init; }
 
+    /// <summary>See <see cref="VmStopped.WasKilled"/>.</summary>
+    public bool WasKilled { get; init; }
+
     /// <summary>This host's steps in its live migration.</summary>
     public MigrationReport Migration { get; init; } = MigrationReport.None;
 

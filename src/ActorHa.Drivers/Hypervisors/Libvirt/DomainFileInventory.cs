@@ -8,10 +8,13 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 internal sealed class DomainFileInventory(LibvirtOptions options, string driver)
 {
     private Dictionary<string, Parsed> _parsed = [];
+    private (object Of, ILookup<string, VmName> Owners)? _owners;
 
     /// <summary>See <see cref="IGuestInventory.ListGuests"/>.</summary>
-    internal IReadOnlyList<HostGuest> List()
+    /// <param name="managed">The definitions of the managed domains.</param>
+    internal IReadOnlyList<HostGuest> List(IReadOnlyDictionary<VmName, string> managed)
     {
+        var owners = OwnersOfAddresses(managed);
         var parsed = new Dictionary<string, Parsed>();
         var guests = new Dictionary<string, HostGuest>();
         foreach (var file in FilesIn(options.DefinitionDirectory, "*.xml")) Add(file, isStatus: false);
@@ -27,8 +30,9 @@ internal sealed class DomainFileInventory(LibvirtOptions options, string driver)
             var now = _parsed.GetValueOrDefault(file.FullName) is { } known && known.Stamp == stamp ? known : Parse(file, stamp, isStatus);
             if (now is null) return;
             parsed[file.FullName] = now;
+            var original = now.Addresses.SelectMany(address => owners[address]).Cast<VmName?>().FirstOrDefault();
             // A daemon that is not running leaves the status file of a process that has ended.
-            if (!isStatus || Directory.Exists($"/proc/{now.Pid}")) guests[now.Guest.Id] = now.Guest;
+            if (!isStatus || Directory.Exists($"/proc/{now.Pid}")) guests[now.Guest.Id] = now.Guest with { CopyOf = original };
         }
     }
 
@@ -51,6 +55,14 @@ internal sealed class DomainFileInventory(LibvirtOptions options, string driver)
         ? [.. new DirectoryInfo(folder).EnumerateFiles(pattern, new EnumerationOptions { AttributesToSkip = 0 }).Where(file => file.Exists)]
         : [];
 
+    private ILookup<string, VmName> OwnersOfAddresses(IReadOnlyDictionary<VmName, string> managed)
+    {
+        if (_owners is { } known && ReferenceEquals(known.Of, managed)) return known.Owners;
+        var addresses = managed.SelectMany(vm => MacAddresses.In(vm.Value), (vm, address) => (Address: address, Vm: vm.Key));
+        _owners = (managed, addresses.ToLookup(each => each.Address, each => each.Vm));
+        return _owners.Value.Owners;
+    }
+
     private Parsed? Parse(FileInfo file, (DateTime, long) stamp, bool isStatus)
     {
         var name = Path.GetFileNameWithoutExtension(file.Name);
@@ -62,10 +74,10 @@ internal sealed class DomainFileInventory(LibvirtOptions options, string driver)
             Disks = VmDisks.Of(domain),
             MemoryMb = LibvirtDomain.HostMemoryMb(domain.GuestBytes),
         };
-        return new Parsed(stamp, guest, status?.Pid ?? 0);
+        return new Parsed(stamp, guest, status?.Pid ?? 0, [.. domain.MacAddresses]);
 
         static LibvirtDomain? Running(XElement? element) => element is null ? null : LibvirtDomain.Of(element);
     }
 
-    private sealed record Parsed((DateTime Written, long Length) Stamp, HostGuest Guest, int Pid);
+    private sealed record Parsed((DateTime Written, long Length) Stamp, HostGuest Guest, int Pid, string[] Addresses);
 }

@@ -85,7 +85,8 @@ internal sealed class LibvirtBackend : IHypervisorBackend
     public void Confirm(bool isCurrent) => _libvirt.Definitions.Confirm(isCurrent);
 
     /// <inheritdoc/>
-    public IReadOnlyList<HostGuest> ListGuests() => _files.List();
+    public IReadOnlyList<HostGuest> ListGuests() =>
+        [.. _files.List(_libvirt.Definitions.Vms).Select(guest => VmOf(guest) is null ? guest : guest with { CopyOf = null })];
 
     /// <inheritdoc/>
     public VmName? VmOf(HostGuest guest)

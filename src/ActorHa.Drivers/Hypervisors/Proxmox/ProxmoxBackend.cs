@@ -43,7 +43,7 @@ internal abstract class ProxmoxBackend : IProxmoxGuests, IAsyncDisposable
         (Replication, Holds) = (replicator, replicator);
         QuorumDevice = new ProxmoxQuorumDevice(Pve.Quorum);
         _permits = new(options.Qemu.RuntimeDirectory);
-        _inventory = new(Pve.Files, Pve.Self);
+        _inventory = new(Pve.Files, Pve.Copies, Pve.Self);
         _resources = new(Pve);
     }
 

@@ -36,11 +36,13 @@ internal sealed class ProxmoxContext : IDisposable
         Network = new(Files, Options);
         Starter = new(Files, Ids, Hosts, Self, Relocator, Quorum, Locks, Memory, Network, Log);
         var onboot = new OnbootOverride(Files, Ids, (id, on) => Commands.Call("set", id, "--onboot", on ? "1" : "0"), Log);
+        Copies = new(Files, Ids);
         Describer = new(Files, Ids, Hosts, Quorum, Self, Starter, Relocator, onboot, guests.RunsHere, guests.IsRunning, Memory)
         {
             RunsByOurStart = guests.RunsByOurStart,
             TroubleOf = guests.TroubleOf,
             Tag = new ManagedGuestTag(Files, Ids, (id, words) => Commands.Call("set", id, words)),
+            Copies = Copies,
         };
         Hardware = new(Files, Options);
         Prerequisites = new(Files, Self, Options.HostRoot, Hardware);
@@ -57,6 +59,8 @@ internal sealed class ProxmoxContext : IDisposable
     internal HookStopRecords Stops { get; }
 
     internal ProxmoxVmIdMap Ids { get; }
+
+    internal ProxmoxCopies Copies { get; }
 
     internal HostFenceStates Hosts { get; }
 

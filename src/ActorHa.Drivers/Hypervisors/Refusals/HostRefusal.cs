@@ -50,7 +50,8 @@ internal sealed partial record HostRefusal(HostLack Lack, string Words)
             | Property\ '[^'\n]{1,80}-cpu\.[^'\n]{1,80}'\ not\ found | the\ CPU\ is\ incompatible\ with\ host\ CPU
             | guest\ CPU\ doesn't\ match\ specification | CPU\ model\ \S{1,80}\ (does\ not\ exist|(is\ )?not\ supported\ by\ hypervisor) )
         | (?<Processors> MAX\ [0-9]+\ vcpus\ allowed | Invalid\ SMP\ CPUs | Maximum\ CPUs\ greater\ than )
-        | (?<Kvm> KVM\ virtualisation\ configured | Could\ not\ access\ KVM\ kernel\ module | failed\ to\ initialize\ (kvm|KVM)
+        | (?<Kvm> KVM\ virtualisation\ configured | Could\ not\ access\ KVM\ kernel\ module
+            | failed\ to\ initialize\ (kvm|KVM) (?!:\ Cannot\ allocate\ memory)
             | Domain\ requires\ KVM | does\ not\ support\ virt\ type )
         ) [^|\n]*
         """, RegexOptions.IgnorePatternWhitespace)]

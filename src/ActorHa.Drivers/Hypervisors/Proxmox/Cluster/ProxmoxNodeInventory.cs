@@ -3,7 +3,7 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>Lists the VMs whose configuration is on this node. One file tells which have changed, and only those are read again.</summary>
-internal sealed class ProxmoxNodeInventory(ProxmoxClusterFiles files, MemberName self)
+internal sealed class ProxmoxNodeInventory(ProxmoxClusterFiles files, ProxmoxCopies copies, MemberName self)
 {
     private Dictionary<string, (string Version, HostGuest? Guest)> _known = [];
     private string? _startTime;
@@ -16,7 +16,15 @@ internal sealed class ProxmoxNodeInventory(ProxmoxClusterFiles files, MemberName
         var noted = ManagedGuestTag.Noted(files);
         _known = files.Listed().Where(vm => vm.Value.Node == self).ToDictionary(vm => vm.Key, vm => Current(vm.Key, vm.Value.Version));
         var guests = _known.Values.Select(vm => vm.Guest).OfType<HostGuest>();
-        return [.. guests.Select(guest => noted.Contains(guest.Id) ? guest with { IsTagged = false } : guest)];
+        var originals = copies.On(self);
+        return [.. guests.Select(Marked)];
+
+        // A tag that ActorHa has set is no request, also where Proxmox VE has copied it.
+        HostGuest Marked(HostGuest guest)
+        {
+            if (originals.TryGetValue(guest.Id, out var original)) return guest with { IsTagged = false, CopyOf = original };
+            return noted.Contains(guest.Id) ? guest with { IsTagged = false } : guest;
+        }
     }
 
     private (string Version, HostGuest? Guest) Current(string id, string version) =>

@@ -51,6 +51,19 @@ internal sealed class ManagedGuestTag(ProxmoxClusterFiles files, ProxmoxVmIdMap 
         }
     }
 
+    /// <summary>Untags copies of managed VMs. One that kept the tag would be added once its original is gone.</summary>
+    /// <param name="copies">The IDs of those on this node.</param>
+    /// <param name="read">A VM's configuration, if it can be changed now.</param>
+    internal void RemoveFrom(IEnumerable<string> copies, Func<string, VmFile?> read)
+    {
+        var tagged =
+            from id in copies
+            let file = numbers.IsManaged(id) == false ? read(id) : null
+            where file is not null && file.HasTag(Name)
+            select (id, file);
+        foreach (var (id, file) in tagged.Take(MaxPerLook)) Set(id, file, isManaged: false);
+    }
+
     private string? Set(string id, VmFile file, bool isManaged)
     {
         string[] tags = isManaged

@@ -15,6 +15,8 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="hardware">Knows what the host's processors and QEMU lack.</param>
 internal sealed class ProxmoxPrerequisites(ProxmoxClusterFiles files, MemberName self, string root, ProxmoxHardware hardware)
 {
+    private readonly ProxmoxHostDevices _devices = new(root);
+
     /// <summary>Everything that is missing, each named once.</summary>
     /// <exception cref="IOException">The cluster's files cannot be read.</exception>
     internal IEnumerable<string> Missing(string id, VmFile file)
@@ -24,7 +26,7 @@ internal sealed class ProxmoxPrerequisites(ProxmoxClusterFiles files, MemberName
         [
             .. file.NextDrives.Select(drive => OfDrive(drive, file, storages)),
             .. Scripts(id, file, storages),
-            .. file.Next("net").Select(OfNetworkCard),
+            .. file.Next("net").Select(new ProxmoxBridges(root).Missing),
             .. file.Next("hostpci").Select(OfPciDevice),
             .. file.Next("usb").Select(OfUsbDevice),
             .. file.Next("serial", "parallel").Select(port => OfPath(port.Value.Main(), port.Label)),
@@ -119,21 +121,19 @@ internal sealed class ProxmoxPrerequisites(ProxmoxClusterFiles files, MemberName
 
     private string? OfPath(string path, string label) => path.StartsWith('/') && !Path.Exists(root + path) ? $"{path} ({label})" : null;
 
-    private string? OfNetworkCard(VmSetting card) =>
-        card.Value["bridge"] is { } bridge && !Path.Exists($"{root}/sys/class/net/{bridge}") ? $"bridge {bridge} ({card.Label})" : null;
-
     private string? OfPciDevice(VmSetting device)
     {
         if (device.Value["mapping"] is { } mapping) return OfMapping("pci", mapping, device.Label);
         var addresses = device.Value.Main("host");
-        return HasPci(addresses) ? null : $"PCI device {addresses} ({device.Label})";
+        return _devices.HasPci(addresses) ? null : $"PCI device {addresses} ({device.Label})";
     }
 
     private string? OfUsbDevice(VmSetting device)
     {
         if (device.Value["mapping"] is { } mapping) return OfMapping("usb", mapping, device.Label);
         var host = device.Value.Main("host");
-        return host.Equals("spice", StringComparison.OrdinalIgnoreCase) || HasUsb(host) ? null : $"USB device {host} ({device.Label})";
+        var isThere = host.Equals("spice", StringComparison.OrdinalIgnoreCase) || _devices.HasUsb(host);
+        return isThere ? null : $"USB device {host} ({device.Label})";
     }
 
     private List<ProxmoxValue> MapsHere(string kind, string name)
@@ -148,29 +148,18 @@ internal sealed class ProxmoxPrerequisites(ProxmoxClusterFiles files, MemberName
         if (here.Count == 0) return $"{kind} mapping {name} for this node ({label})";
         bool IsPresent(ProxmoxValue map) => kind switch
         {
-            "pci" => HasPci(map["path"] ?? ""),
-            "usb" => HasUsb(map["path"] ?? map["id"] ?? ""),
+            "pci" => _devices.HasPci(map["path"] ?? ""),
+            "usb" => _devices.HasUsb(map["path"] ?? map["id"] ?? ""),
             _ => Path.Exists(root + map["path"]),
         };
-        return here.Exists(IsPresent) ? null : $"what {kind} mapping {name} points to ({label})";
-    }
-
-    /// <summary>An address may leave out its domain and its function: <c>03:00</c> is <c>0000:03:00.0</c>.</summary>
-    private bool HasPci(string addresses) => addresses.ToLowerInvariant().Split(';').All(address =>
-    {
-        var domain = address.Count(c => c == ':') == 1 ? "0000:" : "";
-        var function = address.Contains('.') ? "" : ".0";
-        return Path.Exists($"{root}/sys/bus/pci/devices/{domain}{address}{function}");
-    });
-
-    /// <summary>By port (<c>1-2.3</c>), or by vendor and product (<c>046d:c52b</c>).</summary>
-    private bool HasUsb(string device)
-    {
-        var devices = $"{root}/sys/bus/usb/devices";
-        if (!device.Contains(':')) return Path.Exists($"{devices}/{device}");
-        if (!Directory.Exists(devices)) return false;
-        static string Read(string file) => File.Exists(file) ? File.ReadAllText(file).Trim() : "";
-        var wanted = device.ToLowerInvariant().Replace("0x", "", StringComparison.Ordinal);
-        return Directory.EnumerateDirectories(devices).Any(d => $"{Read($"{d}/idVendor")}:{Read($"{d}/idProduct")}" == wanted);
+        string? Difference(ProxmoxValue map) => kind switch
+        {
+            "pci" => _devices.PciDifference(map),
+            "usb" => _devices.UsbDifference(map),
+            _ => null,
+        };
+        var differences = here.Where(IsPresent).Select(Difference).ToList();
+        if (differences.Count == 0) return $"what {kind} mapping {name} points to ({label})";
+        return differences.Contains(null) ? null : $"the device of {kind} mapping {name} ({label}: {differences[0]})";
     }
 }

@@ -62,6 +62,9 @@ internal sealed class ProxmoxVmDescriber
     /// <summary>Keeps the tag of managed VMs.</summary>
     internal required ManagedGuestTag Tag { get; init; }
 
+    /// <summary>Finds the guests that have got that tag with a managed VM's backup.</summary>
+    internal required ProxmoxCopies Copies { get; init; }
+
     /// <summary>Whether the last look found the cluster's files up to date, and there still is quorum.</summary>
     internal bool AreFilesCurrent => _wasCurrent && _files.HasQuorum;
 
@@ -152,6 +155,7 @@ internal sealed class ProxmoxVmDescriber
         if (managed.Count > 0) _quorum.WarnOfTwoVotes();
         _onboot.GiveBack(id => listed.GetValueOrDefault(id).Node == _self);
         if (isCurrent) Tag.Follow(listed.Where(vm => vm.Value.Node == _self).Select(vm => vm.Key), Changeable);
+        if (isCurrent) Tag.RemoveFrom(Copies.On(_self).Keys, Changeable);
         return descriptions;
 
         VmFile? Changeable(string id) =>
