@@ -31,6 +31,7 @@ public sealed class FeatureTests
         [Feature.DrillOfOneLevel] = new FenceLevelDrilled(A, "", HasCut: true),
         [Feature.TakeoverFromRunningHost] = new ReplicaChosen(Mail) { Host = A },
         [Feature.CopiesAside] = new VmReplicaReported(Mail, A, new(I(1), default, null, null) { LacksDisk = true }, []),
+        [Feature.GuestCopies] = new InventoryChanged(A, I(1), [new("proxmox", "902", "mail") { CopyOf = Mail }], []),
         [Feature.NfsIds] = new VmStorageRecorded(Mail, new(A, [new("", "", IsExact: false) { NfsId = "id" }], DiskSet.Empty)),
     };
 
