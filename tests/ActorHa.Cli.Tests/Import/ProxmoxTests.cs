@@ -89,6 +89,7 @@ public sealed class ProxmoxTests : IDisposable
                   priority = 900
                   # Its memory follows its hypervisor, and was 2152M.
                   hosts = [ luna, celestia ]
+                  stop-grace = 3m
                   definition = "102"
                 }
               }
