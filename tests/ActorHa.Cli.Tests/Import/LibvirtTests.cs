@@ -328,7 +328,8 @@ public sealed class LibvirtTests : IDisposable
         var (code, text, _) = await bench.Import("libvirt", bench.File("mail.xml", Mail), "--cluster-conf", cluster);
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains(
-            "# Its memory follows its hypervisor, and was 4208M.\n      hosts = [ luna, celestia ]\n      stop-grace = 5m\n      definition = \"\"\"<domain ",
+            "# Its memory follows its hypervisor, and was 4208M.\n      hosts = [ luna, celestia ]\n      stop-grace = 5m\n"
+            + "      definition = \"\"\"<domain ",
             text,
             StringComparison.Ordinal);
         Assert.Equal("OK: harmony, 2 hosts, 1 witness, 1 virtual machine", await bench.Check(text));

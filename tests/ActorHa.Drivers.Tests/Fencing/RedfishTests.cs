@@ -59,6 +59,14 @@ public sealed class RedfishTests
         Assert.Equal(Power.Off, await bench.PowerAsync());
     }
 
+    [Fact]
+    public async Task An_Off_counts_after_a_command_that_found_the_system_on_before_any_check()
+    {
+        await using var bench = new HttpDeviceBench("redfish");
+        bench.Driver.Expect(HttpWorld.Host, new(2));
+        Assert.Equal((SwitchResult.Answered, Power.Off), (await bench.OffAsync(), await bench.PowerAsync()));
+    }
+
     [Theory]
     [InlineData(Own, "", true, false)]
     [InlineData(Turned, "", true, false)]

@@ -51,8 +51,11 @@ public sealed class RedfishDevice : HttpFenceDevice
 
     private protected override async Task<Func<Task<SwitchAnswer>>> PrepareAsync(bool on, DeviceCall call)
     {
-        var target = Reset(await OwnSystemAsync(call)).At("target").Text()
-            ?? throw new FenceDeviceException("its system cannot be reset");
+        var expected = _expected;
+        var system = await OwnSystemAsync(call);
+        // A member that has just booted may have had no time for a check, and could otherwise not believe the Off that follows.
+        if (StateOf(system) == "On") expected.WasSeenOn = true;
+        var target = Reset(system).At("target").Text() ?? throw new FenceDeviceException("its system cannot be reset");
         var (command, goal) = on ? ("On", "On") : ("ForceOff", "Off");
         return SendAsync;
 
