@@ -95,6 +95,7 @@ public sealed class VmRuleTests
         for (var i = 0; i < 2; i++) c.And(new VmFailed(Mail, E(1), "killed"));
         c.Decides().ThenBecause("it failed 4 times on applejack").ThenRecords<VmStopping>();
         c.AndMine(new VmStopping(Mail, E(1), RunOf(A), "")).Sees(Mail, VmCondition.Absent, null, c.Index).Decides().ThenRecords<VmReleased>(r => r.GaveUp);
+        c.Decides().ThenRecords<VmLeftHost>(left => left.Cause == LeaveCause.StartFailed);
     }
 
     [Fact]
