@@ -126,13 +126,15 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     };
 
     /// <summary>
-    /// Whether all its fence devices had failed long before it fell silent, and still do not answer. A command could give no proof, but
-    /// would keep the host from taking guests for <c>set-lifetime</c> after its return.
+    /// Whether all its fence devices had failed long before it fell silent, and still do not answer. After a power failure, that is
+    /// assumed of a host that this agent has never heard. A command could give no proof, but would keep the host from taking guests for
+    /// <c>set-lifetime</c> after its return.
     /// </summary>
     private bool HasDeadDevices =>
         !request.EverSwitched
         && _peer.Power == Power.Unknown
-        && v.HeardOf(_peer) - v.Protections.GetValueOrDefault(host)?.UnansweredSince >= Timers.DamagedAfter;
+        && v.Protections.GetValueOrDefault(host)?.UnansweredSince is { } since
+        && (!_peer.EverHeard || v.HeardOf(_peer) - since >= Timers.DamagedAfter);
 
     private bool IsGone => LostHosts.IsGone(s, v, h, _peer);
 
