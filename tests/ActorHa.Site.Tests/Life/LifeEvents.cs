@@ -266,8 +266,10 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         var before = await _lab.StatusAsync();
         await _lab.AskAsync("cable", "pve1", "direct", "down");
         await WaitAsync(90);
-        var (_, status) = await Console.TryAsync("pve1", "status");
-        Assert.Matches(@"a failover by the watchdog of pve1 takes 9\d s".Replace(" ", @"\s+", StringComparison.Ordinal), status);
+        // Only a host with a guest that can fail over is armed.
+        var armed = (await HostOfMailAsync()).Name;
+        var (_, status) = await Console.TryAsync(armed, "status");
+        Assert.Matches($@"a failover by the watchdog of {armed} takes 9\d s".Replace(" ", @"\s+", StringComparison.Ordinal), status);
 
         await RestartSwitchAsync();
         await WaitAsync(60);
