@@ -8,6 +8,7 @@ using ActorHa.Ports.Api;
 using ActorHa.Testing;
 using Xunit.Abstractions;
 using static Microsoft.Playwright.Assertions;
+using ActorHa.World;
 
 namespace ActorHa.Dashboard.Tests;
 
@@ -41,7 +42,8 @@ public sealed class HeadlineTests(ITestOutputHelper output)
     {
         using var site = HeadlineState.Named("healthy").Begin();
         foreach (var host in new[] { SimulatedOutage.First, SimulatedOutage.Second }) site[host].CannotStart.Add(new("mail"));
-        site[SimulatedOutage.First].End(new("mail"));
+        var first = site.World[SimulatedOutage.First];
+        WorldModel.EndVm(first, first.Hypervisor.ProcessOf(new("mail"))!, byGuest: false);
         site.Run(120);
 
         for (var seconds = 0; seconds < 600; seconds += 5)
