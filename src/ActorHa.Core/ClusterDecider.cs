@@ -11,7 +11,7 @@ public static class ClusterDecider
 {
     // The order is a priority: a rule records only when no rule above it has anything to record. A rule that acts runs in maintenance only
     // if it reports there what it holds back.
-    private static readonly ImmutableArray<(Rule Rule, Modes Modes)> Rules =
+    internal static readonly ImmutableArray<(Rule Rule, Modes Modes)> Rules =
     [
         // 1. What this member is and has. The later groups decide by these facts. A host describes its machine before it is admitted, and
         // lists its guests before any report or search, which vouches for that list.

@@ -14,6 +14,7 @@ internal sealed class DiskChanges
     public DiskChanges(ClusterState s, View v, ApplyConfig c)
     {
         (_s, _v, Config) = (s, v, c.Config);
+        foreach (var vm in s.Config.Vms.Keys.Except(c.Config.Vms.Keys)) Refusal ??= WhyUnsettled(vm);
         foreach (var (vm, config) in c.Config.Vms) Refusal ??= WhyOld(vm, config, c.AllowOldDisks.Contains(vm));
         foreach (var vm in s.Derived.Operated.Where(vm => s.OperationOf(vm)!.IsMigration)) Refusal ??= WhyNotWhileMigrated(vm);
         Refusal ??= s.Config.Vms.Keys.Except(c.Release).Select(WhyStillRuns).FirstOrDefault(why => why is not null);
@@ -25,10 +26,9 @@ internal sealed class DiskChanges
                 _notes.Add($"{vm} cannot start before {holder.Vm} is stopped, which still has one of its disks");
         Refusal ??= WhyUnknown(isRecorded ? [] : kept);
         _events.AddRange(s.Config.Vms.Where(vm => LosesPin(vm.Key, vm.Value)).Select(vm => new VmPinned(vm.Key, null)));
-        _events.AddRange(StillUnsettled().Where(e => s.AllRead(e)));
-        var handOvers = new DiskHandOvers(s, v, Config);
-        Refusal ??= handOvers.Refusal;
-        _events.AddRange(handOvers.Events);
+        foreach (var vm in s.Config.Vms.Keys) Refusal ??= WhyRecordIsNeeded(vm);
+        _events.AddRange(Config.Vms.Keys.Select(WithoutGainedDisks).OfType<Event>());
+        _events.AddRange(LeftUnsettled().Concat(UnusedDisks.HandOver(s, v, Config)).Where(e => s.AllRead(e)));
     }
 
     /// <summary>The configuration to apply: the file's, with the definitions that have followed running VMs.</summary>
@@ -70,18 +70,43 @@ internal sealed class DiskChanges
         return null;
     }
 
-    /// <summary>A VM that waits for an operator to check its disks would not wait under another name.</summary>
+    /// <summary>A VM that waits for an operator to check its disks. Another VM would not wait on them.</summary>
     private VmName? UnsettledUser(VmName vm, DiskSet gained) => _s.Config.Vms.Keys
         .Where(other => other != vm && _s.Vm(other).Unsettled is not null && Before(other).Names.Any(gained.Has))
         .Select(other => (VmName?)other).FirstOrDefault();
 
-    /// <summary>A VM that waits for an operator to check its disks waits again if it is removed and added.</summary>
-    private IEnumerable<Event> StillUnsettled()
+    /// <summary>The journal forgets a VM with its name, so a VM stays in the configuration until it is known where its data is.</summary>
+    private string? WhyUnsettled(VmName vm)
     {
-        // An owner goes on recording the disks of its VM.
-        foreach (var vm in _s.Config.Vms.Keys.Except(Config.Vms.Keys).Where(vm => !_s.IsOwned(vm)))
-            if (_s.Vm(vm).Unsettled is { } reason) yield return new VmLeftUnsettled(vm, reason);
+        var state = _s.Vm(vm);
+        if (state.Destroyed is not null || DiskAccess.WhyUnsettled(vm, state) is not { } why) return null;
+        if (state.Unsettled is not { } job) return $"{vm} cannot be removed or renamed, because it {why}";
+        var runs = _s.Config.Hosts.Keys.Any(host => Presence.HasProcess(Trial.Of(_s), vm, host));
+        if (runs) return $"{vm} cannot be removed or renamed, because {job}: wait until that is over";
+        var instead = _s.IsObserving ? "; in observe mode, start it with its hypervisor instead" : "";
+        return $"{vm} cannot be removed or renamed, because it {why}{instead}";
+    }
 
+    /// <summary>Beside an older member, <see cref="SameNamedDisks"/> would not hold back a VM that gets this one's local disk.</summary>
+    private string? WhyRecordIsNeeded(VmName vm)
+    {
+        if (_s.AllHave(Feature.SameNamedDisks) || _s.Vm(vm).Destroyed is not null) return null;
+        if (_s.Vm(vm).Storage is not { Replicas.IsEmpty: true } record || !record.HasAny(Before(vm).Except(After(vm)))) return null;
+        var isShared = _s.Config.Hosts.Keys.All(host => _s.Host(host).IsLiving && NewestData.OfCopies(_s, vm, host).IsYes);
+        return isShared ? null : $"the file takes a disk from {vm} that may be local: first upgrade all members to version 0.8.0";
+    }
+
+    /// <summary>Another VM may have written to a disk since this one had it, so what is left of it in the record no longer counts.</summary>
+    private VmStorageRecorded? WithoutGainedDisks(VmName vm)
+    {
+        var gained = After(vm).Except(Before(vm)).Except(_s.Vm(vm).Writes ?? DiskSet.Empty);
+        if (_s.Vm(vm).Storage is not { } record || !record.HasAny(gained)) return null;
+        return new(vm, record.Only(record.Names().Except(gained)));
+    }
+
+    /// <summary>Version 0.7.0 let a VM go that waited for an operator to check its disks. It waits again when it is added.</summary>
+    private IEnumerable<Event> LeftUnsettled()
+    {
         foreach (var (vm, given) in _s.GivenBack)
         {
             if (given.Unsettled is null || !Config.Vms.ContainsKey(vm)) continue;

@@ -57,8 +57,8 @@ internal static class DiskRules
             if (state is { Pin: { } pin, Wanted: true } && s.Config.Vms.ContainsKey(vm))
                 no.Alarm(AlarmKind.LocalDisk, vm.Value, Tied(vm, pin));
         // One that was released has its alarm from placement.
-        foreach (var (vm, state) in s.Derived.Unstarted)
-            if ((DiskAccess.WhyUnsettled(vm, state) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why)
+        foreach (var (vm, _) in s.Derived.Unstarted)
+            if ((DiskAccess.WhyWaitForAPerson(s, vm) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why)
                 no.Alarm(AlarmKind.VmDisks, vm.Value, $"{vm} {why}");
         return null;
     }

@@ -28,7 +28,7 @@ internal static class DiskAccess
             // Rule 21: two guests that people have started on one disk at least share their host's cache.
             SecondWriter => s.Derived.Disks(v!).SecondWriter(vm),
             FormerDisks when s.Derived.Disks(v!).HasFormerDisks(vm) => q.Say("leaves the disks of its former definition"),
-            UnsettledDisks => q.Say(WhyUnsettled(vm, q.VmState)),
+            UnsettledDisks => q.Say(WhyWaitForAPerson(s, vm)),
             UnrecordedDisks when q.Own.Owned && RunningDisks.IsUnrecorded(s, v!, q.Own) => "its new disks are not recorded yet",
             OldMemory when q.Request!.RestoresMemory && !s.MayRestore(vm, host) =>
                 q.Say("has run since its memory was saved, so restoring it would corrupt its disks: start it without the saved memory"),
@@ -57,7 +57,10 @@ internal static class DiskAccess
         _ => null,
     };
 
-    /// <summary>Why a VM that does not run waits for an operator; null if its disks are settled.</summary>
+    /// <summary>Why a VM that does not run waits until a person has said where its newest data is; null = it does not.</summary>
+    public static string? WhyWaitForAPerson(ClusterState s, VmName vm) => WhyUnsettled(vm, s.Vm(vm)) ?? SameNamedDisks.WhyWait(s, vm);
+
+    /// <summary>The part of that which the journal would forget with the VM; null if its disks are settled.</summary>
     public static string? WhyUnsettled(VmName vm, VmState state) => state.Unsettled is { } reason
         ? $"waits for a person: it may have changed to another disk just before it ended, because {reason} "
             + $"(check which image is the newest, then actorha vm start {vm})"

@@ -94,6 +94,9 @@ public sealed class Feature
     /// <summary>The inventory says which unmanaged guests are copies of managed ones.</summary>
     public static Feature GuestCopies { get; } = new("0.8.0");
 
+    /// <summary>The hosts report what they have under the names of disks that have no record.</summary>
+    public static Feature SameNamedDisks { get; } = new("0.8.0");
+
     /// <summary>Its name in a message.</summary>
     public string Name { get; }
 

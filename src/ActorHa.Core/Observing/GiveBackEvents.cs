@@ -24,7 +24,7 @@ public sealed record GivenBackVm(MemberName Host)
     /// <summary>Set if it was released without being shut down.</summary>
     public VmRelease? Release { get; init; }
 
-    /// <summary>Its <see cref="VmState.Unsettled"/> when it left the configuration; null once it is added again.</summary>
+    /// <summary>Its <see cref="VmState.Unsettled"/> when 0.7.0 let it go; null once it is added again.</summary>
     [Since("0.7.0")]
     public string? Unsettled { get; init; }
 }

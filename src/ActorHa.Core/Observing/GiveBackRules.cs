@@ -125,7 +125,6 @@ public static class GiveBackRules
     {
         var state = s.Vm(vm);
         if (s.OperationOf(vm) is { } operation) return $"{vm} is in {operation}: wait until that is over";
-        if (state.Unsettled is { } job) return $"{vm} may change its disks: {job}";
         if (state.Outside is { } outside) return $"{vm} {outside.Explain(vm)}";
         if (state.Search is not null) return $"the hosts are searching for {vm}: wait until that is over";
         if ((HostReports.Awaited(s) ?? HostReports.Unlooked(s, vm)) is { } host)

@@ -83,9 +83,11 @@ public static class ModeCommands
         }
         foreach (var vm in s.Vms.Keys)
             if (GiveBackRules.WhyBusy(s, vm) is { } why) return Decision.Refused(why);
+        var unsettled = s.Config.Vms.Keys.Where(vm => DiskAccess.WhyUnsettled(vm, s.Vm(vm)) is not null);
+        var warnings = unsettled.Select(vm => $"; {vm} may have newer data on another disk or host: check that before you start it");
         return Decision.Record(
             "unprotect",
-            $"{c.Operator} begins observe mode: all VMs go back to their hypervisors",
+            $"{c.Operator} begins observe mode: all VMs go back to their hypervisors{string.Concat(warnings)}",
             [.. GiveBackRules.All(s, v), new ProtectionEnded(c.Operator)]);
     }
 

@@ -15,6 +15,10 @@ public sealed record CopyReport(
 {
     private static readonly CopyReport None = new(Incarnation.None, DiskSet.Empty, [], []);
 
+    /// <summary>See <see cref="SameNamedDisks"/>.</summary>
+    [Since("0.8.0")]
+    public ImmutableArray<UnrecordedDisk> Unrecorded { get; init; } = [];
+
     /// <summary>Whether the host has found nothing unexpected.</summary>
     internal bool IsEmpty => IsLike(None);
 
@@ -25,7 +29,8 @@ public sealed record CopyReport(
     /// <summary>The report that follows from a look.</summary>
     internal static CopyReport From(ClusterState s, VmName vm, MemberName host, DiskFacts facts)
     {
-        if (VmStorage.OrEmpty(s, vm) is not { } used) return None;
+        var report = None with { Incarnation = s.Host(host).Joined, Unrecorded = SameNamedDisks.Unrecorded(s, vm, facts) };
+        if (VmStorage.OrEmpty(s, vm) is not { } used) return report;
         var isLastWriter = used.Host == host;
         var others = isLastWriter
             ? used.Replaced(s, vm, facts)
@@ -33,7 +38,7 @@ public sealed record CopyReport(
         var doubts = VmStorage.Recordable(s, [.. facts.Doubts, .. OnOtherShares(used, host, facts)])
             .Where(here => !isLastWriter && used.Doubts.All(there => there.Name != here.Name));
         var stale = from copy in facts.Replicas where !copy.IsUpToDate select new StaleReplica(copy.Resource, copy.IsUsable, copy.Detail);
-        return new(s.Host(host).Joined, new(others.Select(disk => disk.Id)), [.. doubts], [.. stale]);
+        return report with { OtherThan = new(others.Select(disk => disk.Id)), Doubts = [.. doubts], Replicas = [.. stale] };
     }
 
     private static IEnumerable<DiskDoubt> OnOtherShares(VmStorage used, MemberName host, DiskFacts facts) =>
@@ -43,7 +48,10 @@ public sealed record CopyReport(
 
     /// <summary>Whether two reports say the same.</summary>
     internal bool IsLike(CopyReport other) =>
-        OtherThan.Equals(other.OtherThan) && Doubts.SequenceEqual(other.Doubts) && Replicas.SequenceEqual(other.Replicas);
+        OtherThan.Equals(other.OtherThan)
+        && Doubts.SequenceEqual(other.Doubts)
+        && Replicas.SequenceEqual(other.Replicas)
+        && Unrecorded.SequenceEqual(other.Unrecorded);
 
     /// <summary>What a start on that host would find of a DRBD resource. A start promotes a copy that is in sync before it asks.</summary>
     internal ReplicaCopy Expected(string resource, bool isConnected) =>
@@ -57,6 +65,7 @@ public sealed record CopyReport(
         if (!OtherThan.IsEmpty) return $"{host} has other disks under the names of those of {vm}";
         if (Doubts is [var doubt, ..]) return $"on {host}, {doubt.Name} of {vm} {doubt.Reason}";
         if (Replicas is [var copy, ..]) return $"the copy of the DRBD resource {copy.Resource} on {host} is {copy.Detail}";
+        if (!Unrecorded.IsEmpty) return $"{host} has looked at the new disks of {vm}";
         return $"{host} finds nothing wrong with its copies of the disks of {vm}";
     }
 }

@@ -91,6 +91,7 @@ public static class DiskClaims
             return Decision.Refused($"it {conflict.Reason}", isTemporary: true);
         if (WhyNewVmMayUse(s, v, vm, facts) is { } newVm) return Decision.Refused($"it {newVm}", isTemporary: true);
         if (!s.Owns(self, vm)) return DecideForMigration(s, vm, self, facts);
+        if (SameNamedDisks.WhyNotClaim(s, vm, self, facts) is { } unknown) return Decision.Refused($"it {unknown}", isTemporary: true);
         foreach (var copy in facts.Replicas)
             if (DrbdCopies.WhyNotUse(s, self, copy) is { } old)
                 return Decision.Refused($"{old} ({DrbdCopies.WayOut(vm, self.Value)})", isTemporary: true);
@@ -128,7 +129,7 @@ public static class DiskClaims
         var (vm, host) = (c.Vm, c.Host);
         if (!s.Config.Vms.ContainsKey(vm)) return Decision.Refused($"there is no VM {vm}");
         if (!s.Config.Hosts.ContainsKey(host)) return Decision.Refused($"there is no host {host}");
-        if (s.Vm(vm).Storage is not { } storage)
+        if (s.Vm(vm) is { Storage: null, Copies.IsEmpty: true })
             return Decision.Refused($"nothing is recorded of the disks of {vm}: use actorha vm start {vm}");
         if (s.PhaseOf(vm) is VmPhase.Active or VmPhase.Stopping || (s.IsOwned(vm) && !s.Owns(host, vm)))
             return Decision.Refused($"{vm} is on {s.Vm(vm).Owner!.Host}: first run actorha vm stop {vm}");
@@ -136,6 +137,7 @@ public static class DiskClaims
         if (HostCapacity.Listed(s, vm) is var listed && !listed.Contains(host))
             return Decision.Refused($"{vm} cannot start on {host}: it runs only on {string.Join(" or ", listed)}");
 
+        var storage = s.Vm(vm).Storage ?? new(host, [], DiskSet.Empty);
         var isAccepted = s.AllHave(Feature.AcceptedDisks);
         List<Event> events =
         [

@@ -61,7 +61,8 @@ internal static class DiskFactRules
     {
         var report = CopyReport.From(s, vm, self, facts);
         if (report.IsLike(CopyReport.Of(s, vm, self))) yield break;
-        if (s.Vm(vm).Storage is null && VmStorage.OrEmpty(s, vm) is { } empty)
+        var isAComparison = !(report with { Unrecorded = [] }).IsEmpty;
+        if (isAComparison && s.Vm(vm).Storage is null && VmStorage.OrEmpty(s, vm) is { } empty)
             yield return ($"{empty.Host} has the disks of {vm}", new VmStorageRecorded(vm, empty));
         yield return (report.Describe(vm, self), new VmCopiesReported(vm, self, report.IsEmpty ? null : report));
     }
@@ -91,6 +92,9 @@ internal static class DiskFactRules
         // The look may be older than the configuration that has given the VM a recorded disk.
         var forgotten = state.Storage?.Names().Except(storage?.Names() ?? DiskSet.Empty) ?? DiskSet.Empty;
         if (!Presence.HasProcess(s, vm, self) && forgotten.Names.Any(disk => v.DisksOf(vm, s.Config.Vms[vm]).Has(disk))) return null;
+        // Only a claim or a running guest shows that this host has the newest data of a disk that has no record.
+        var hasUnrecordedDisk = SameNamedDisks.Unrecorded(s, vm, facts).Any(disk => disk.IsThere);
+        if (hasUnrecordedDisk && !HasGuest(s, v, vm)) return null;
         var isRecorded = VmStorage.AreAlike(storage, state.Storage) && storage?.Host == state.Storage?.Host;
         return isRecorded ? null : ($"{self} has the disks of {vm}", new VmStorageRecorded(vm, storage));
     }

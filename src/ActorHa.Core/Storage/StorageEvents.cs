@@ -13,8 +13,8 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
     public ImmutableArray<DiskDoubt> Doubts { get; init; } = [];
 
     /// <summary>
-    /// The disks that the VM's process had when a configuration gave the VM those of another. They count while they are among
-    /// <see cref="VmState.Writes"/>, and <see cref="Host"/> says nothing about them.
+    /// The disks that the VM's process had when a member of 0.5.0 to 0.7.0 gave the VM the record of another. They count while they are
+    /// among <see cref="VmState.Writes"/>, and <see cref="Host"/> says nothing about them.
     /// </summary>
     [Since("0.5.0")]
     public ImmutableArray<DiskIdentity> FormerIdentities { get; init; } = [];
@@ -95,7 +95,6 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
     {
         Identities = Identities.RemoveAll(disk => !disks.Has(disk.Name)),
         Doubts = Doubts.RemoveAll(disk => !disks.Has(disk.Name)),
-        FormerIdentities = [],
     };
 
     /// <summary>One of these disks that a look has not found; null = none.</summary>

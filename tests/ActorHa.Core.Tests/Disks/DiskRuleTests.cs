@@ -109,7 +109,7 @@ public sealed class DiskRuleTests
     public void A_disk_that_a_block_copy_may_have_replaced_is_not_given_to_another_vm()
     {
         var c = Site().And(new VmDisksUnsettled(Mail, Copying));
-        var file = FileWith(c, Defined("libvirt", (Lists, "@base")) + (b => b.Vms.Remove(Mail)));
+        var file = FileWith(c, Defined("libvirt", (Mail, "@other"), (Lists, "@base")));
         c.Commands(file).ThenNothing("the file gives lists a disk that mail may have left for a newer one");
         c.Commands(file with { AllowOldDisks = [Lists] }).ThenRecords<ConfigurationApplied>();
     }
@@ -231,7 +231,7 @@ public sealed class DiskRuleTests
     public void One_of_several_unsettled_disks_is_not_given_to_another_vm()
     {
         var c = SiteOf("libvirt", (Mail, "@base@data")).And(new VmDisksUnsettled(Mail, Copying));
-        c.Commands(FileWith(c, Defined("libvirt", (Lists, "@data")) + (b => b.Vms.Remove(Mail)))).ThenNothing("mail may have left");
+        c.Commands(FileWith(c, Defined("libvirt", (Mail, "@base"), (Lists, "@data")))).ThenNothing("mail may have left");
     }
 
     [Fact]

@@ -88,11 +88,14 @@ public sealed class UnmanagedGuestTests
             .Commands(claim).ThenNothing("its disk wwid-1: the unmanaged guest web (105) may write to it");
     }
 
+    private static VmCopiesReported OtherHostHasTheDisk =>
+        new(Mail, B, new(I(1), DiskSet.Empty, [], []) { Unrecorded = [new("base", IsThere: true, "wwid-1")] });
+
     [Fact]
     public void No_vm_starts_on_the_disk_of_a_running_vm_whose_identities_are_not_recorded_yet()
     {
         var claim = new ClaimDisks(Mail, FactsOf("base", "wwid-1"), "agent");
-        var c = Case.TheSite().As(A);
+        var c = Case.TheSite().And(OtherHostHasTheDisk).As(A);
         Looked("wwid-1").Commands(claim).ThenNothing("its disk wwid-1: lists may write to it");
         Looked("wwid-2").Commands(claim).ThenRecords<VmStorageRecorded>();
 
@@ -104,7 +107,7 @@ public sealed class UnmanagedGuestTests
     public void A_start_waits_a_limited_time_for_the_first_look_at_a_new_running_vm()
     {
         var claim = new ClaimDisks(Mail, new() { Identities = [new("base", "wwid-1", IsExact: true)] }, "agent");
-        var c = Case.TheSite().As(A).Later(1).And(new HostReleased(A, "root"))
+        var c = Case.TheSite().And(OtherHostHasTheDisk).As(A).Later(1).And(new HostReleased(A, "root"))
             .With(s => s.With(Lists, vm => vm with { Added = s.Index }));
         c.Commands(claim).ThenNothing("waits for the first look at the disks of lists");
         c.Later(16).Commands(claim).ThenRecords<VmStorageRecorded>();

@@ -32,6 +32,7 @@ public sealed class FeatureTests
         [Feature.TakeoverFromRunningHost] = new ReplicaChosen(Mail) { Host = A },
         [Feature.CopiesAside] = new VmReplicaReported(Mail, A, new(I(1), default, null, null) { LacksDisk = true }, []),
         [Feature.GuestCopies] = new InventoryChanged(A, I(1), [new("proxmox", "902", "mail") { CopyOf = Mail }], []),
+        [Feature.SameNamedDisks] = new VmCopiesReported(Mail, A, new(I(1), DiskSet.Empty, [], []) { Unrecorded = [new("", true, null)] }),
         [Feature.NfsIds] = new VmStorageRecorded(Mail, new(A, [new("", "", IsExact: false) { NfsId = "id" }], DiskSet.Empty)),
     };
 

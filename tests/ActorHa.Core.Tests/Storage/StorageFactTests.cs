@@ -49,17 +49,14 @@ public sealed class StorageFactTests
             new VmStorageRecorded(Lists, new(A, [new("/b.img", "naa.2", true)], DiskSet.Empty)));
         if (inMaintenance) c.After(new SetMaintenance(true, null, "ann"));
 
-        // The second file replaces a record that has former identities already.
         foreach (var disks in new[] { "@/b.img", "@/b.img@/c.img" })
         {
             c.After(FileWith(c, Defined("qemu", (Mail, disks), (Lists, "@/link.img"))));
-
-            Assert.Equal("naa.2", c.State.Vm(Mail).Storage!.Identities[0].Id);
             Assert.Contains("naa.1: mail may write to it", Claim(c, Lists, new("/link.img", "naa.1", true)).Because);
         }
 
         c.And(new VmReleased(Mail, E(1), false), new VmAssigned(Mail, A, I(1), E(9)));
-        Assert.True(Claim(c, Lists, new("/link.img", "naa.1", true)).Acts);
+        Assert.DoesNotContain("may write to it", Claim(c, Lists, new("/link.img", "naa.1", true)).Because);
     }
 
     [Fact]
