@@ -15,6 +15,7 @@ public sealed class Options
           --seeds N [--from S] [--noise]  run N seeds; with --noise only jitter, loss, starvation and a restarted switch, which may fence nobody
           --seed N [--story]              repeat one seed exactly, and print it as a scenario
           --for 1h [--from S]             run seeds for a time (s, m, h)
+          --reference [SITE]              with --seeds, --for, --seed, --mutants: short runs on the three reference sites, or on one
           --pairs [--sample N]            every fault at every step of the protocol (or N of these pairs, chosen evenly)
           --fault NAME                    with --pairs, --seeds, --for: only runs that contain this fault, or one of this class
           --vms N                         with --seeds, --for: only sites of so many VMs (3, 6 or 10)
@@ -25,7 +26,7 @@ public sealed class Options
                                           a finding about the journal alone ends no run, as in the search for a mutant
           --mutants [NAME…]               remove rules one by one: each removal must be found (ops/simulate builds them);
                                           with --seeds N by so many seeds alone, without the directed scenarios
-        A finding is reduced to fewer faults and printed as a scenario. The exit code is then 1.
+        A finding is reduced to fewer faults and printed; on a reference site as a file for --story. The exit code is then 1.
         """;
 
     private readonly Dictionary<string, List<string>> _given = [];
@@ -33,7 +34,7 @@ public sealed class Options
     private static readonly string[] Known =
     [
         "story", "seeds", "from", "noise", "seed", "for", "pairs", "pair", "sample", "triples", "mutants", "hunt", "directed", "world",
-        "fault", "vms", "hosts", "jobs", "json", "repository", "rewrite", "everyday",
+        "fault", "vms", "hosts", "jobs", "json", "repository", "rewrite", "everyday", "reference",
     ];
 
     /// <summary>Reads it.</summary>

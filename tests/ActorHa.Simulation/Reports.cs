@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorHa.Simulation.Reference;
 using ActorHa.World;
 
 namespace ActorHa.Simulation;
@@ -23,7 +24,7 @@ internal static class Reports
         if (!known.TryGetValue(name, out var file) && !File.Exists(file = name)) throw new StoryException($"there is no story and no file \"{name}\"; known: {string.Join(", ", known.Keys.Order())}");
         try
         {
-            Console.Write(new Player().Play(File.ReadAllText(file)));
+            Console.Write(ReferenceStory.NewPlayer().Play(File.ReadAllText(file)));
         }
         catch (StoryException e)
         {
@@ -40,11 +41,22 @@ internal static class Reports
     /// <summary>One seed, again.</summary>
     public static int OneSeed(Options options)
     {
-        return One(options, Run.Play(Planner(options)(options.Number("seed", 0))));
+        var result = Run.Play(Planner(options)(options.Number("seed", 0)));
+        if (result.Plan.Reference is null || options.Has("json")) return One(options, result);
+        PrintStory(result.Breach is null ? result : Shrink.Of(result));
+        return result.Breach is null ? 0 : 1;
     }
 
-    private static Func<int, Plan> Planner(Options options)
+    private static void PrintStory(RunResult result)
     {
+        foreach (var line in (result.Breach ?? "no finding").Split('\n')) Console.WriteLine($"# {line}");
+        Console.Write(ReferenceStory.Of(result.Plan));
+    }
+
+    /// <summary>What makes the plan of a seed.</summary>
+    internal static Func<int, Plan> Planner(Options options)
+    {
+        if (options.Has("reference")) return seed => ReferencePlans.Of(seed, options.Text("reference"));
         var hosts = options.Number("hosts", 0);
         var size = SiteSize.Of(hosts);
         if (options.Has("hosts") && size is null) throw new ArgumentException($"--hosts needs 2, 3, 4 or 6, found {hosts}");
@@ -153,6 +165,12 @@ internal static class Reports
         foreach (var (small, finding) in told)
         {
             Console.WriteLine($"\n== {finding.Breach}");
+            if (small.Plan.Reference is not null)
+            {
+                PrintStory(small);
+                continue;
+            }
+
             foreach (var line in small.Plan.Tell()) Console.WriteLine(line);
             foreach (var line in small.World.Story) Console.WriteLine(line);
             Console.WriteLine(small.Breach);
@@ -166,7 +184,7 @@ internal static class Reports
         {
             ["seed"] = finding.Plan.Seed,
             ["finding"] = finding.Breach,
-            ["plan"] = Lines(small.Plan.Tell()),
+            ["plan"] = Lines(small.Plan.Reference is null ? small.Plan.Tell() : ReferenceStory.Of(small.Plan).TrimEnd().Split('\n')),
             ["checks"] = small.World.Audit.Checks,
             ["exemptions"] = JsonSerializer.SerializeToNode(small.World.Audit.Exemptions.ToDictionary(e => e.Key.Name, e => e.Value)),
             ["steps"] = small.World.Time.Events,

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorHa.Simulation.Reference;
 using ActorHa.World;
 
 namespace ActorHa.Simulation;
@@ -14,37 +15,53 @@ public static class Run
     /// <param name="prepare">Anything else, before the world gets power.</param>
     public static RunResult Play(Plan plan, Action<WorldModel>? prepare = null)
     {
+        if (plan.Reference is not null) return ReferenceStory.Play(plan);
         var world = new WorldModel(plan.Seed, Cadence.Agent, plan.Variant.Size);
         plan.Variant.Prepare(world);
         prepare?.Invoke(world);
         var began = Stopwatch.GetTimestamp();
-        string? breach = null;
         var liveness = new Liveness(world, plan);
         var open = new List<Action>();
-        try
+        var breach = FindingOf(() => world, () =>
         {
             world.Boot(plan.Variant.Config(), Settle);
             foreach (var fault in plan.Faults) Schedule(world, fault, open);
             world.Run(plan.Safety);
-            // What is not over yet ends now, or stays with the host that is not healed.
-            foreach (var end in open.ToArray()) end();
-            liveness.Demand();
-            HealthFaults.DemandAnswers(world);
-            world.Audit.Throw();
-            new AftermathRun(world, plan, liveness).Play();
-            world.Audit.Replay.CompareStates();
-            world.Audit.Throw();
+            Repair(world, plan, liveness, open);
+        });
+        return new RunResult(plan, breach, world, liveness, Stopwatch.GetElapsedTime(began));
+    }
+
+    /// <summary>Ends the faults, demands the recovery, and plays the aftermath.</summary>
+    internal static void Repair(WorldModel world, Plan plan, Liveness liveness, List<Action> open)
+    {
+        // What is not over yet ends now, or stays with the host that is not healed.
+        foreach (var end in open.ToArray()) end();
+        liveness.Demand();
+        HealthFaults.DemandAnswers(world);
+        world.Audit.Throw();
+        new AftermathRun(world, plan, liveness).Play();
+        world.Audit.Replay.CompareStates();
+        world.Audit.Throw();
+    }
+
+    /// <summary>What is found while this is played; null = nothing.</summary>
+    internal static string? FindingOf(Func<WorldModel> world, Action play)
+    {
+        try
+        {
+            play();
+            return null;
         }
         catch (BreachException)
         {
-            breach = string.Join("\n", world.Audit.Breaches);
+            return string.Join("\n", world().Audit.Breaches);
         }
         // We are wrong somewhere: a state machine threw. In production the actor restarts; here it is the finding.
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            breach = $"crash at {world.Time.Now.Seconds:0.00}: {e.GetType().Name}: {e.Message}\n{e.StackTrace}";
+            return $"crash at {world().Time.Now.Seconds:0.00}: {e.GetType().Name}: {e.Message}\n{e.StackTrace}";
         }
-        return new RunResult(plan, breach, world, liveness, Stopwatch.GetElapsedTime(began));
     }
 
     private static void Schedule(WorldModel world, Fault fault, List<Action> open) => world.Time.After(TimeSpan.FromSeconds(fault.At), () => Begin(world, fault, open));
@@ -71,6 +88,9 @@ public static class Run
 /// <param name="Took">Wall-clock time.</param>
 public sealed record RunResult(Plan Plan, string? Breach, WorldModel World, Liveness Liveness, TimeSpan Took)
 {
+    /// <summary>The rules that have decided an entry; null = that was not noted.</summary>
+    public IReadOnlySet<string>? ActingRules { get; init; }
+
     /// <summary>The invariant that was broken: I1 … I7, replay, crash.</summary>
     public string? Broken => Breach?.Split(' ', 2)[0];
 }

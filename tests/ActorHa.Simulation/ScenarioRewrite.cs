@@ -17,7 +17,7 @@ public static partial class ScenarioRewrite
             var before = File.ReadAllText(file).ReplaceLineEndings("\n");
             try
             {
-                var after = new Player().Play(before);
+                var after = Reference.ReferenceStory.NewPlayer().Play(before);
                 if (after == before) continue;
                 File.WriteAllText(file, after);
                 changes.Add((before, after));

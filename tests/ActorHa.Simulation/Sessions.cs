@@ -59,7 +59,9 @@ public static class Sessions
 
     private static readonly FaultKind Maintenance = Script.Kind("maintenance until the work is done", Class, s => s.Maintenance());
 
-    private static readonly ImmutableArray<string> Orders = [.. Commands.Values.Select(kind => kind.Name).Order(StringComparer.Ordinal)];
+    /// <summary>The names of those faults.</summary>
+    internal static readonly ImmutableArray<string> Orders =
+        [.. Commands.Values.Select(kind => kind.Name).Order(StringComparer.Ordinal)];
 
     /// <summary>What people do at the hypervisor meanwhile.</summary>
     private static readonly ImmutableArray<string> Work =

@@ -11,13 +11,18 @@ public static class Shrink
         for (var changed = true; changed;)
         {
             changed = false;
-            for (var i = best.Plan.Faults.Length - 1; i >= 0; i--)
-            {
-                var tried = play(best.Plan with { Faults = best.Plan.Faults.RemoveAt(i) });
-                if (tried.Broken != failed.Broken) continue;
-                (best, changed) = (tried, true);
-            }
+            for (var i = best.Plan.Faults.Length - 1; i >= 0; i--) changed |= Try(best.Plan with { Faults = best.Plan.Faults.RemoveAt(i) });
+            if (best.Plan.Reference is not { } site) continue;
+            foreach (var option in site.Options) changed |= Try(best.Plan with { Reference = best.Plan.Reference!.Without(option) });
+            if (best.Plan.Fate != Fate.Healed) changed |= Try(best.Plan with { Fate = Fate.Healed });
         }
         return best;
+
+        bool Try(Plan smaller)
+        {
+            var tried = play(smaller);
+            if (tried.Broken == failed.Broken) best = tried;
+            return best == tried;
+        }
     }
 }

@@ -14,6 +14,7 @@ public sealed class Totals
     private readonly SortedDictionary<string, List<double>> _recovered = [];
     private readonly Dictionary<Exemption, (int Uses, int Runs)> _exemptions = Exemption.All.ToDictionary(each => each, _ => (0, 0));
     private readonly List<double> _liveness = [];
+    private HashSet<string>? _actingRules;
     private readonly TimeSpan _began = Environment.CpuUsage.TotalTime;
 
     /// <summary>Runs.</summary>
@@ -75,7 +76,8 @@ public sealed class Totals
         Hits += world.Hits.Count;
         Resets += world.Members.Sum(m => m.Watchdog.Resets);
         HitsWithoutReset += world.Audit.Counts.HitsWithoutReset;
-        Count(_sizes, $"{world.SiteSize}");
+        Count(_sizes, r.Plan.Reference?.Name ?? $"{world.SiteSize}");
+        if (r.ActingRules is { } acting) (_actingRules ??= []).UnionWith(acting);
         foreach (var f in r.Plan.Faults) Count(_faults, f.Kind);
         foreach (var (rule, n) in world.Audit.Counts.Rules) Count(_rules, rule, n);
         foreach (var (kind, n) in world.Audit.Counts.Events) Count(_events, kind, n);
@@ -94,7 +96,13 @@ public sealed class Totals
     public double Speed => Took.TotalSeconds > 0 ? Seconds / 60 / Took.TotalSeconds : 0;
 
     /// <summary>The same per second of processor time, which others on the machine do not slow.</summary>
-    public double SpeedOfCore => Seconds / 60 / Math.Max(0.001, (Environment.CpuUsage.TotalTime - _began).TotalSeconds);
+    public double SpeedOfCore => Seconds / 60 / Processor;
+
+    private double Processor => Math.Max(0.001, (Environment.CpuUsage.TotalTime - _began).TotalSeconds);
+
+    private List<string>? SilentRules => _actingRules is null ? null : [.. Reference.RuleCoverage.Recording.Except(_actingRules)];
+
+    private List<string> UnusedExemptions => [.. _exemptions.Where(each => each.Value.Uses == 0).Select(each => each.Key.Name)];
 
     /// <summary>The table.</summary>
     public void Print(TextWriter to)
@@ -102,6 +110,7 @@ public sealed class Totals
         to.WriteLine(Line($"runs {Runs}, with a finding {Breaches}; simulated {Seconds / 3600:0.0} h ({Years:0.0000} years), shortest run {Shortest / 60:0.0} min, at least {LeastFaults} faults each"));
         to.WriteLine(Line($"checks {Checks}, steps {Steps}, process starts {Starts}, power-offs {Hits}, resets by watchdogs {Resets}"));
         to.WriteLine(Line($"speed {SpeedOfCore:0.0} cluster-minutes per second of processor time, {Speed:0.0} per second and job"));
+        to.WriteLine(Line($"processor time {Processor:0} s, {Runs / Processor:0.0} runs per second of it"));
         to.WriteLine(Line($"checksum of the journals {Journals:x16}"));
         Histogram(to, "sites", _sizes);
         Histogram(to, "faults", _faults);
@@ -115,6 +124,8 @@ public sealed class Totals
         Histogram(to, "events reached", _events);
         var missing = Core.JournalCodec.EventTypes.Keys.Where(k => !_events.ContainsKey(k)).ToList();
         to.WriteLine(missing.Count == 0 ? "every kind of event was reached" : $"events not reached: {string.Join(", ", missing)}");
+        if (SilentRules is { } silent) to.WriteLine($"rules that never recorded: {string.Join(", ", silent.DefaultIfEmpty("none"))}");
+        to.WriteLine($"exemptions that were never used: {string.Join(", ", UnusedExemptions.DefaultIfEmpty("none"))}");
     }
 
     /// <summary>The same for machines.</summary>
@@ -140,6 +151,8 @@ public sealed class Totals
         exemptions = _exemptions.ToDictionary(e => e.Key.Name, e => new { uses = e.Value.Uses, runs = e.Value.Runs, limit = e.Key.Link }),
         rules = _rules,
         events = _events,
+        processorSeconds = Processor,
+        rulesThatNeverRecorded = SilentRules,
     })!.AsObject();
 
     private static void Histogram(TextWriter to, string title, SortedDictionary<string, int> counts)

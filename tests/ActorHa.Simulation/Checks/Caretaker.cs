@@ -110,6 +110,7 @@ internal sealed class Caretaker(WorldModel world, Plan plan, HealedSite site)
                 .Any(r => r.Because.Contains($"actorha vm move {vm} tries it all the same", StringComparison.Ordinal)))
                 site.Admin.Command(new MoveVm(vm, null, Operator));
             if (Says($"then actorha vm start {vm})") || HasAlarm("vm-outside", vm)) site.Admin.Command(new WantVm(vm, true, Operator));
+            if (Says($"and then actorha vm start {vm} --use-copy-on HOST")) ChooseTheNewestDisks(vm);
             // With both hosts back, DRBD brings the copies together.
             if (site.Lost.Length > 0 && Says($"actorha vm start {vm} --use-copy-on") && site.HasUsableCopy(site.Core, vm))
                 site.Admin.Command(new UseCopy(vm, site.Core.Name, Operator));
@@ -125,6 +126,14 @@ internal sealed class Caretaker(WorldModel world, Plan plan, HealedSite site)
             if (Says($"--allow-old-disks {vm})"))
                 site.Admin.Command(new ApplyConfig("text", "old", s.Config, null, Operator) { AllowOldDisks = [vm] });
         }
+    }
+
+    /// <summary>The person looks at the disks of the hosts that are up.</summary>
+    private void ChooseTheNewestDisks(VmName vm)
+    {
+        var newest = Array.Find(site.Healed, host => DiskContents.AreNewestOn(world, vm, host)) ?? site.Core;
+        site.Admin.Command(new WantVm(vm, false, Operator));
+        world.Time.After(TimeSpan.FromSeconds(3), () => site.Admin.Command(new UseCopy(vm, newest.Name, Operator)));
     }
 
     /// <summary>A VM whose definition has a disk that this one writes to gets a disk of its own.</summary>

@@ -15,6 +15,9 @@ public sealed class Liveness(WorldModel world, Plan plan)
     /// </summary>
     public const double Bound = 420;
 
+    /// <summary>A reference site also waits for slow boots, for an old host, and for up to ten minutes after failed steps of a replica.</summary>
+    public const double BoundOfReferenceSites = 1200;
+
     private readonly HealedSite _site = new(world, plan);
     private readonly Dictionary<SimMember, BootId> _boots = [];
 
@@ -31,7 +34,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
         foreach (var m in _site.Others) _boots[m] = m.Machine.Boot;
         var began = world.Time.Now;
         // Whoever waits does so by its own clock.
-        var bound = Math.Ceiling(Bound / world.Members.Min(m => m.Machine.ClockRate));
+        var bound = Math.Ceiling((plan.Reference is null ? Bound : BoundOfReferenceSites) / world.Members.Min(m => m.Machine.ClockRate));
         var caretaker = new Caretaker(world, plan, _site);
         var seconds = 0;
         while (true)
@@ -97,6 +100,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             switch (plan.Fate)
             {
                 case Fate.Off: host.Machine.PowerOff(fence: false); break;
+                case Fate.Unplugged: host.Machine.Supply.SetCord(isIn: false); break;
                 case Fate.Isolated: world.Network.CutChassis(host); break;
                 case Fate.Deafened: Deafen(world, host); break;
                 case Fate.Hung: host.Machine.Freeze(kernelLives: false); break;
@@ -161,14 +165,17 @@ public sealed class Liveness(WorldModel world, Plan plan)
         {
             var v = s.Vm(vm);
             if (stays && !v.Wanted) continue;
-            if (s.OperationOf(vm) is { } operation && !stays) return $"{vm} is in {operation}";
+            // Nothing can end the task of a guest without failover while its host is lost, and that host is not fenced for it.
+            var awaitsItsHost = !config.Failover && s.IsOwned(vm) && !running.Any(m => m.Name == v.Owner!.Host);
+            if (s.OperationOf(vm) is { } operation && !stays && !awaitsItsHost) return $"{vm} is in {operation}";
             if (v.Active && v.MoveTo is null && running.Any(m => s.Owns(m.Name, vm) && m.Machine.Processes.Exists(p => IsIts(p, vm, v)))) continue;
             if (world.Audit.Exempt(Exemption.DataOnLostHost, _site.Lost.Length > 0 && !_site.HasUsableCopy(_site.Core, vm))) continue;
             if (world.Audit.Exempt(Exemption.DataOnLostHost, v.Pin is { } pin && _site.IsLost(pin.Host))) continue;
             var allowed = UsableHosts(s, vm, running);
-            if (v.Replication is not null && allowed.Count == 0 && config.MayRunOn(_site.Core.Name)) return $"{vm} waits for its data";
+            var mayUseAReplica = v.Replication is not null && config.Failover && config.MayRunOn(_site.Core.Name);
+            if (mayUseAReplica && allowed.Count == 0) return $"{vm} waits for its data";
             // Not marked for failover: it waits for its home, or for the host that took it when a restored journal was told where it runs.
-            if (!config.Failover && (allowed.Count == 0 || (s.IsOwned(vm) && !running.Any(m => m.Name == v.Owner!.Host)))) continue;
+            if (awaitsItsHost || (!config.Failover && allowed.Count == 0)) continue;
             // A strict rule is a reason to wait, if it is recorded.
             allowed.RemoveAll(h => !StrictRules.Allow(s, [vm], h));
             // Where not all fit, the rest waits, by name and reason: for memory, of which there is none indeed, or for a host that comes back.

@@ -102,7 +102,7 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
     public bool HasSecondLink { get; init; }
 
     /// <summary>Whether its hypervisor is Proxmox VE. Otherwise it is libvirt.</summary>
-    public bool IsProxmox => Storage != SiteStorage.Drbd;
+    public bool IsProxmox { get; init; } = Storage != SiteStorage.Drbd;
 
     /// <summary>Whether a failover loses writes, so that the old host comes first.</summary>
     public bool HasReplicas => Storage == SiteStorage.Zfs;
@@ -114,7 +114,10 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
     public bool HasSharedStorage => Storage is SiteStorage.Nfs or SiteStorage.Chassis;
 
     /// <summary>Sets ActorHa up in a world that has no power yet, and starts the guests.</summary>
-    internal void Protect(WorldModel world)
+    /// <param name="world">The world.</param>
+    /// <param name="settle">The seconds for which the site then runs.</param>
+    /// <param name="change">What its administrator has added to the configuration.</param>
+    internal void Protect(WorldModel world, double settle = 65, Action<Site.Builder>? change = null)
     {
         world.UseDevices(Devices);
         world.FenceLevels[0].ShowsOffAfter = ShowsOffAfter;
@@ -132,9 +135,9 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
             if (HasReplicas) world.Storage.Zfs.Replicate(guest.Name, world.Hosts[guest.Home]);
             if (Storage == SiteStorage.Drbd) world.Storage.Replicas.Add(new(world, guest.Name.Value, isGuarded: true));
         }
-        var config = Site.Config(Configure);
+        var config = Site.Config(Configure + change);
         var mail = new NotifyConfig("mail", ImmutableSortedDictionary<string, string>.Empty);
-        world.Boot(config with { Notify = config.Notify.Add("ops", mail) }, settle: 65);
+        world.Boot(config with { Notify = config.Notify.Add("ops", mail) }, settle);
         if (HasReplicas) UseRealPools(world.Storage.Zfs);
     }
 

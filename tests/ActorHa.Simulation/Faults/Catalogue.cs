@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorHa.Simulation.Reference;
 
 namespace ActorHa.Simulation;
 
@@ -35,6 +36,8 @@ public static class Catalogue
         UpgradeFaults.Kind,
         .. Themes.Kinds,
         .. Sessions.Kinds,
+        .. ReferenceFaults.All,
+        .. ConfigEdits.All,
     ];
 
     /// <summary>
@@ -43,7 +46,8 @@ public static class Catalogue
     public static readonly ImmutableArray<FaultKind> OfSteps =
         [.. All.Where(k => k.Class is not ("watchdog" or "health" or "storage" or "replication" or "checkpoint" or "last-host"))
             .Except(ObserveFaults.All).Except(NewSiteFaults.All).Except([UpgradeFaults.Kind])
-            .Except(LinkFaults.All).Except(SiteFaults.All).Except(ClusterStopFaults.All).Except(Themes.Kinds).Except(Sessions.Kinds)];
+            .Except(LinkFaults.All).Except(SiteFaults.All).Except(ClusterStopFaults.All).Except(Themes.Kinds).Except(Sessions.Kinds)
+            .Except(ReferenceFaults.All).Except(ConfigEdits.All)];
 
     private static readonly ImmutableDictionary<string, FaultKind> ByName = All.ToImmutableDictionary(k => k.Name);
 

@@ -26,27 +26,27 @@ public static class HealthFaults
     ];
 
     /// <summary>Gives most VMs of the site a random health block.</summary>
-    public static Variant Vary(Variant variant, int seed) => variant with
+    public static Variant Vary(Variant variant, int seed) =>
+        variant with { Change = variant.Change + (site => AddChecks(site, new Random(seed))) };
+
+    /// <summary>The same for a configuration.</summary>
+    public static void AddChecks(Site.Builder site, Random own)
     {
-        Change = variant.Change + (site =>
+        ProbeKind[][] probes = [[], [ProbeKind.Tcp], [ProbeKind.Tcp], [ProbeKind.GuestAgent], [ProbeKind.Tcp, ProbeKind.GuestAgent]];
+        foreach (var vm in site.Vms.Keys.Order().Take(4).Where(_ => own.Next(5) > 0).ToList())
         {
-            var own = new Random(seed);
-            ProbeKind[][] probes = [[], [ProbeKind.Tcp], [ProbeKind.Tcp], [ProbeKind.GuestAgent], [ProbeKind.Tcp, ProbeKind.GuestAgent]];
-            foreach (var vm in site.Vms.Keys.Order().Take(4).Where(_ => own.Next(5) > 0).ToList())
+            var moves = own.Next(2) == 0;
+            var health = HealthStories.Health(probes[own.Next(probes.Length)]) with
             {
-                var moves = own.Next(2) == 0;
-                var health = HealthStories.Health(probes[own.Next(probes.Length)]) with
-                {
-                    Action = (HealthAction)Math.Min(own.Next(5), 2),
-                    Restarts = own.Next(3),
-                    ResetWindow = TimeSpan.FromMinutes(2),
-                    StorageMoveAfter = moves ? TimeSpan.FromSeconds(10) : null,
-                    StorageFence = moves && own.Next(2) == 0,
-                };
-                site.Vms[vm] = site.Vms[vm] with { Health = health };
-            }
-        }),
-    };
+                Action = (HealthAction)Math.Min(own.Next(5), 2),
+                Restarts = own.Next(3),
+                ResetWindow = TimeSpan.FromMinutes(2),
+                StorageMoveAfter = moves ? TimeSpan.FromSeconds(10) : null,
+                StorageFence = moves && own.Next(2) == 0,
+            };
+            site.Vms[vm] = site.Vms[vm] with { Health = health };
+        }
+    }
 
     /// <summary>Two to five faults, most of them long enough to be acted on.</summary>
     public static IEnumerable<Fault> Draw(Random own, double within)

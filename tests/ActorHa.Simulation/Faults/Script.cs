@@ -36,7 +36,7 @@ internal sealed class Script
         ?? World.Hosts.FirstOrDefault(host => host.Name == World.Journal.State.Vm(Vm).LastHost)
         ?? World.Hosts[0];
 
-    /// <summary>A kind of fault that only <see cref="Themes"/> and <see cref="Sessions"/> draw.</summary>
+    /// <summary>A kind of fault that is drawn by its name, not by a weight.</summary>
     public static FaultKind Kind(string name, string @class, Action<Script> play) => new(name, @class, 0, Whom.Member, (w, m, f) =>
     {
         var script = new Script(w, m, f);
@@ -68,11 +68,11 @@ internal sealed class Script
         if (!_isOver) step();
     });
 
-    /// <summary>Does a step as soon as something holds, if it does within three seconds.</summary>
-    public void When(Func<bool> condition, Action step, int tries = 3000) => After(0.001, () =>
+    /// <summary>Does a step as soon as something holds, if it does within so many looks.</summary>
+    public void When(Func<bool> condition, Action step, int tries = 3000, double every = 0.001) => After(every, () =>
     {
         if (condition()) step();
-        else if (tries > 0) When(condition, step, tries - 1);
+        else if (tries > 0) When(condition, step, tries - 1, every);
     });
 
     public void AtTheEnd(Action undo) => _undo += undo;

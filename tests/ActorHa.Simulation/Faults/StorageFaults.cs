@@ -3,10 +3,10 @@ using ActorHa.World;
 
 namespace ActorHa.Simulation;
 
-/// <summary>What a site's storage is, where its hosts have drivers for it.</summary>
+/// <summary>What a site's storage is.</summary>
 public enum StorageKind
 {
-    /// <summary>They have none.</summary>
+    /// <summary>Shared disks, without faults of their own.</summary>
     None,
 
     /// <summary>A server that knows a host by one name.</summary>
@@ -91,7 +91,7 @@ internal static class StorageFaults
         StorageKind.PlainDrbd, StorageKind.DrbdTwoPrimaries, StorageKind.DrbdTwoPrimaries, StorageKind.PlainDrbdTwoPrimaries,
     ];
 
-    /// <summary>A third of the sites have drivers, and get one or two of these faults.</summary>
+    /// <summary>A third of the sites have a special kind of storage, and get one or two of these faults.</summary>
     public static Plan Add(Plan plan, Random own)
     {
         if (own.Next(3) > 0) return plan;

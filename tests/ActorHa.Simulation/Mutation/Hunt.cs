@@ -62,7 +62,7 @@ public static class Hunt
 
     /// <summary>What the random search finds by itself, on sites of all sizes, without a story that was written for the rule.</summary>
     private static IEnumerable<(string Name, Func<RunResult> Play)> SeedsAlone(Options options) =>
-        Enumerable.Range(1, options.Number("seeds", 0)).Select(Plan.Of).Where(plan => Reports.Has(options, plan.AllFaults))
+        Enumerable.Range(1, options.Number("seeds", 0)).Select(Reports.Planner(options)).Where(plan => Reports.Has(options, plan.AllFaults))
             .Select(plan => ($"seed {plan.Seed}", (Func<RunResult>)(() => Run.Play(plan))));
 
     /// <summary>Most rules protect two hosts, and those runs are the quickest. Larger sites have directed stories.</summary>

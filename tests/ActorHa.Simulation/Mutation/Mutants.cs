@@ -46,9 +46,10 @@ public static partial class Mutants
     private static string[] HuntFor(Mutant mutant, Options options)
     {
         var stories = Path.Combine(options.Repository, "tests", "ActorHa.Scenarios", "stories");
+        string[] seeds = ["--hunt", "--seeds", $"{options.Number("seeds", 2000)}"];
+        if (options.Has("reference")) return [.. seeds, "--reference", .. options.All("reference")];
         if (mutant.Story is { } story)
             return ["--story", Directory.GetFiles(stories, $"{story}.scenario", SearchOption.AllDirectories)[0]];
-        string[] seeds = ["--hunt", "--seeds", $"{options.Number("seeds", 2000)}"];
         if (mutant.Fault is { } fault) return [.. seeds, "--fault", fault];
         return options.Has("seeds") ? seeds : ["--hunt", $"{Hunt.Seeds}"];
     }
@@ -69,7 +70,7 @@ public static partial class Mutants
                 hunt.Kill();
                 return (true, "", "it hangs");
             }
-            if (mutant.Story is { } story) return OfStory(story, hunt.ExitCode, failed.Result);
+            if (options is ["--story", _] && mutant.Story is { } story) return OfStory(story, hunt.ExitCode, failed.Result);
             var words = said.Result.Trim().Split('\t');
             if (hunt.ExitCode == 2) return (false, "", $"THE SEARCH DID NOT START: {failed.Result.Split('\n')[0]}");
             // An end by itself (a stack overflow, out of memory) is the end of an agent, and found as well.

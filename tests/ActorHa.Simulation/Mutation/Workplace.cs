@@ -9,6 +9,7 @@ public sealed class Workplace : IDisposable
         global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq;
         global using System.Net.Http; global using System.Threading; global using System.Threading.Tasks;
         [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("ActorHa.Core.Tests")]
+        [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("ActorHa.Simulation")]
         [assembly: System.Reflection.AssemblyVersion("{typeof(Core.ClusterState).Assembly.GetName().Version}")]
         """;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Security.Cryptography;
 using ActorHa.Core;
+using ActorHa.Simulation.Reference;
 using ActorHa.World;
 
 namespace ActorHa.Simulation;
@@ -30,6 +31,9 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
     /// <summary>The number of the host that is lost after a forecast; null = it is drawn.</summary>
     public int? Victim { get; init; }
 
+    /// <summary>The reference site on which it is played as a story; null = it is played on its <see cref="Variant"/>.</summary>
+    public ReferenceSite? Reference { get; init; }
+
     /// <summary>The faults of the safety phase, and the last one.</summary>
     public IEnumerable<Fault> AllFaults => LastFault is null ? Faults : Faults.Append(LastFault);
 
@@ -51,7 +55,8 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
         plan = TrustFaults.Add(plan, Dice(seed, 8));
         plan = IsolationFaults.Add(plan with { Aftermath = AftermathRun.Draw(plan, Dice(seed, 3)) }, Dice(seed, 9));
         plan = LastHostAftermath.Add(CheckpointFaults.Add(plan, Dice(seed, 10)), Dice(seed, 11));
-        return UpgradeFaults.Add(NewSiteFaults.Add(plan, Dice(seed, 12)), Dice(seed, 13));
+        plan = UpgradeFaults.Add(NewSiteFaults.Add(plan, Dice(seed, 12)), Dice(seed, 13));
+        return plan with { Variant = plan.Variant with { HasStorageDrivers = true } };
     }
 
     /// <summary>The plan of a seed without a theme, an operator's commands in a mode, and an aftermath.</summary>
@@ -184,4 +189,7 @@ public enum Fate
 
     /// <summary>Nothing reaches it: its beats go out, and it hears neither members nor journal. Told by directed stories only.</summary>
     Deafened,
+
+    /// <summary>Its cord is pulled, so that no fence device can bring it back.</summary>
+    Unplugged,
 }

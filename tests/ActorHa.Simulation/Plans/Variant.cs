@@ -64,7 +64,10 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>Seconds for which its storage keeps the image locks of a host that has lost its power: Ceph's 30, NFSv4's 90, or 0.</summary>
     public int Lease { get; init; }
 
-    /// <summary>What its hosts have storage drivers for.</summary>
+    /// <summary>Its hosts look at the disks and claim them, as every real agent does. Any special <see cref="Storage"/> implies it.</summary>
+    public bool HasStorageDrivers { get; init; }
+
+    /// <summary>What is special about its storage.</summary>
     public StorageKind Storage { get; init; }
 
     /// <summary>Its VMs have placement rules, a start order and failback: the number of their dice; null = none.</summary>
@@ -168,10 +171,17 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
         (world.HostsSign, world.Rotates) = (HostsSign, Rotates);
         world.Storage.Lease = TimeSpan.FromSeconds(Lease);
         StorageFaults.Prepare(world, Storage);
+        world.Storage.HasDrivers |= HasStorageDrivers;
         Watchdogs?.Prepare(world);
         if (Copies is { } dice) world.Copies = new Random(dice);
         if (People is { } people) world.Time.After(BeforeTheCluster, () => PeopleFaults.StartSome(world, new Random(people), Vms));
-        foreach (var m in world.Members) m.Machine.ClockRate = 1 + (world.Pick(-4, -2, 0, 0, 2, 4) * Clocks / 4000.0);
+        SetClocks(world, Clocks);
+    }
+
+    /// <summary>Gives each machine's clock a random speed. See <see cref="Clocks"/>.</summary>
+    internal static void SetClocks(WorldModel world, int thousandths)
+    {
+        foreach (var m in world.Members) m.Machine.ClockRate = 1 + (world.Pick(-4, -2, 0, 0, 2, 4) * thousandths / 4000.0);
     }
 }
 

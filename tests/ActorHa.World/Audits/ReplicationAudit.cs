@@ -96,7 +96,8 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         var wasWithinBound = _withinBound.Exists(time => time.ToUnixTimeSeconds() == KeptCopy.TimeOf(name)?.ToUnixTimeSeconds());
         var isAllowed = wasWithinBound && _config.Policies.UnsentWrites == UnsentWritesPolicy.KeepIfRoom;
         if (!_givenUp.Contains(name) && !isAllowed) Breach($"the copy {name} is discarded, though nobody has given it up");
-        for (var disk = 0; disk < copy.Length; disk++) GiveUp(disk, copy[disk]);
+        // Writes that are given up for lack of room stay on their disks until the next run.
+        for (var disk = 0; disk < copy.Length; disk++) GiveUp(disk, copy[disk], mayStillExist: true);
     }
 
     /// <summary>The journal's source is protected against anybody's job, unless people fail the VM over themselves.</summary>
@@ -111,10 +112,10 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
     }
 
     /// <summary>A person has destroyed this volume. What others have of its unsent writes need not be kept either.</summary>
-    private void GiveUp(int disk, SimVolume? volume)
+    private void GiveUp(int disk, SimVolume? volume, bool mayStillExist = false)
     {
         if (volume is null) return;
-        _newest = _newest.Except(OnlyIn(disk, volume));
+        _newest = _newest.Except(OnlyIn(disk, volume, mayStillExist));
         _gone.UnionWith(volume.Writes.Except(_newest));
     }
 
@@ -139,9 +140,10 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         replication.PoolOf(World.Member(host)).Disks[0] is { } disk && !_newest.IsSubsetOf(disk.Writes);
 
     /// <summary>The writes of a volume that has just been destroyed which no other copy has.</summary>
-    private List<DateTimeOffset> OnlyIn(int disk, SimVolume volume)
+    private List<DateTimeOffset> OnlyIn(int disk, SimVolume volume, bool mayStillExist = false)
     {
         var copies = World.Hosts.SelectMany(host => replication.PoolOf(host).Copies).ToList();
+        if (mayStillExist && copies.FindIndex(copy => ReferenceEquals(copy[disk], volume)) is >= 0 and var own) copies.RemoveAt(own);
         return [.. volume.Writes.Where(write => copies.TrueForAll(copy => copy[disk]?.Writes.Contains(write) != true))];
     }
 

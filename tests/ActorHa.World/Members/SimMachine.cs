@@ -100,12 +100,16 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     /// <summary>The device of its first fence level does not answer.</summary>
     public bool BmcIsDead { get; set; }
 
+    /// <summary>It is broken, or was taken away, so that nobody can power it on.</summary>
+    public bool IsGone { get; set; }
+
     /// <summary>Whether a VM's disk is missing here.</summary>
     public bool Lacks(VmName vm) => StorageMissing || CannotStart.Contains(vm) || world.Guests.DiskErrors.Contains(name);
 
     /// <summary>Plugs it in and boots it.</summary>
     public void PowerOn()
     {
+        if (IsGone) return;
         Supply.Connect();
         if (Powered) return;
         (Powered, Frozen, CutByFence, Booted) = (true, false, false, false);

@@ -24,6 +24,9 @@ public sealed class Player
     /// <inheritdoc cref="Audit.Withheld"/>
     public Exemption? Withheld { get; init; }
 
+    /// <summary>Further commands, which another project defines; null = none.</summary>
+    public IStoryCommands? MoreCommands { get; init; }
+
     /// <summary>Plays a whole story; returns it with what the cluster said this time.</summary>
     /// <exception cref="StoryException">A command is not known, or an expectation of the story is not met.</exception>
     public string Play(string story)
@@ -74,9 +77,13 @@ public sealed class Player
         _world.Audit.Withheld = Withheld;
         var w = new ScenarioLine(_world, line);
         if (HealthStories.Do(_world, w) || SiteStories.Do(_world, w) || StorageStories.Do(_world, w) || _forecasts.Do(_world, w)) return;
-        if (ReplicationStories.Do(_world, w)) return;
+        if (ReplicationStories.Do(_world, w) || MoreCommands?.Do(_world, w) == true) return;
         switch (w[0])
         {
+            case "site" when MoreCommands is not null:
+                MoreCommands.Boot(_world = MoreCommands.CreateWorld(w), w);
+                _told = _world.Story.Count;
+                break;
             case "hosts": _world = new(seed: 1, size: SizeOf(w)); break;
             case "show-boot": _showsBoot = true; break;
             case "boot": Boot(w); break;

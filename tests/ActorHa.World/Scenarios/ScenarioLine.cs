@@ -5,7 +5,7 @@ namespace ActorHa.World;
 /// <summary>The words of a command in a story; what is missing or means nothing is said, with the line.</summary>
 /// <param name="world">Whose members are named.</param>
 /// <param name="line">The command.</param>
-internal sealed class ScenarioLine(WorldModel world, string line)
+public sealed class ScenarioLine(WorldModel world, string line)
 {
     private readonly string[] _words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
 

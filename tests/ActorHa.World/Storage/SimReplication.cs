@@ -21,6 +21,7 @@ public sealed class SimReplication
     private readonly Dictionary<(SimMember From, SimMember To), DateTimeOffset> _lastRuns = [];
 
     private SimMember _home;
+    private string? _definition;
     private (SimMember Host, BootId Boot)? _lock;
     private long _ticks;
     private int _holds;
@@ -86,6 +87,16 @@ public sealed class SimReplication
         MoveHome(to);
     }
 
+    /// <summary>The guest gets a disk that no other host has until the next run. Its second disk stands for that.</summary>
+    public void AddDisk()
+    {
+        // Other copies with writes of their own stay as they are.
+        var current = PoolOf(Home).Disks[1];
+        foreach (var pool in Jobs.Select(job => PoolOf(job.Target)))
+            if (!IsLocked && pool.Hold is null && current is not null && pool.Disks[1]?.Writes.IsSubsetOf(current.Writes) == true)
+                pool.Disks[1] = null;
+    }
+
     /// <summary>The cause of failing runs is removed, and a person has the jobs run now.</summary>
     public void Mend()
     {
@@ -118,10 +129,10 @@ public sealed class SimReplication
     /// <summary>Follows a change of its name: the guest stays the same.</summary>
     internal void Configured(ClusterConfig before, ClusterConfig after)
     {
+        _definition = before.Vms.GetValueOrDefault(Vm)?.Definition ?? _definition;
         if (after.Vms.ContainsKey(Vm)) return;
-        var definition = before.Vms.GetValueOrDefault(Vm)?.Definition;
         foreach (var (name, config) in after.Vms)
-            if (_names.Contains(name) || (config.Definition == definition && !before.Vms.ContainsKey(name))) _names.Add(Vm = name);
+            if (_names.Contains(name) || (config.Definition == _definition && !before.Vms.ContainsKey(name))) _names.Add(Vm = name);
     }
 
     /// <summary>
@@ -174,6 +185,9 @@ public sealed class SimReplication
         PoolOf(host).Disks[disk] = volume;
         if (old is not null) Audit.Overwritten(host, disk, old, isByPeople);
     }
+
+    /// <summary>A host has done one part of a step, after which a fault may interrupt it.</summary>
+    internal void Stepped(SimMember host, string part) => _world.Stepped(host, StepKind.Task, part);
 
     internal bool Reaches(SimMember from, SimMember to) => to.Machine is { Runs: true, Booted: true } && _world.Network.Linked(from, to);
 

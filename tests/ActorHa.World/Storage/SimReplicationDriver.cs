@@ -53,10 +53,12 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
             }
 
             replication.Hold(host);
+            replication.Stepped(host, "roll back");
             Then(Moment, () =>
             {
                 if (IsOver()) return;
                 replication.MoveHome(host);
+                replication.Stepped(host, "move configuration");
                 Then(Moment, () => answer(ReplicationAnswer.Done with { Snapshot = _pool.Common }));
             });
         });
@@ -100,6 +102,7 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
         var isIdle = host.Hypervisor.ProcessOf(replication.Vm) is null && !host.Hypervisor.HasTask(replication.Vm);
         if (isIdle && replication.Jobs.Find(job => job.Target.Name == step.Peer) is { } job)
             replication.Migrate(host, job.Target, isByPeople: false);
+        replication.Stepped(host, "send");
         Then(Moment, () => answer(new(replication.Home.Name == step.Peer ? null : "the migration has failed")));
     }
 

@@ -145,7 +145,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
         void Create(bool isGranted) => Step("start", world.StartTakes() * 10, () =>
             Done(ProcessOf(vm) is null && !Machine.Lacks(vm) && !Machine.StorageStalls ? create(isGranted) : null));
 
-        var known = host.Mind?.State;
+        var known = host.Mind is { HasRead: true } agent ? agent.State : null;
         var isUnguarded = known is not null && (known.Maintenance is not null || known.IsObserving || !known.Config.Vms.ContainsKey(vm));
         if (isUnguarded || !host.IsInstalled) Create(isGranted: false);
         else Ask(request, world.Time.Now, isGranted =>
