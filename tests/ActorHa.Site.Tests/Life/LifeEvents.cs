@@ -180,6 +180,8 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         await SetCordAsync(SiteMachines.Hosts.Single(host => host != late), isIn: true);
         await AwaitFailoverAsync(late);
         await SetCordAsync(late, isIn: true);
+        // ActorHa has switched off the outlet of a host that was shut down, so that host stays off.
+        await Console.RunAsync(SiteMachines.Hosts.Single(host => host != late), $"power on {late}");
         return new(SiteFiles.Vms);
     }
 
