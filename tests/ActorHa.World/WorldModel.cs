@@ -303,6 +303,7 @@ public sealed class WorldModel
     internal void Committed(SimMember sender, ClusterState before, JournalEntry entry)
     {
         Audit.Committed(sender, before, entry);
+        if (entry.Events.OfType<ConfigurationApplied>().Any()) Inventory.FollowRenames(before, Journal.State);
         Say(entry.Who.Value, entry.Because);
         foreach (var m in Members)
         {

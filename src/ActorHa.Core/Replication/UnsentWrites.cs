@@ -35,6 +35,13 @@ internal static class UnsentWritesRules
             if (r.Takeover is { } takeover) return $"{takeover.Host} is preparing its replica of {vm}: wait until that is over";
             if (r.StepOf(s, r.Source)?.Step is { Action: ReplicationAction.Migrate } step)
                 return $"{vm} is being sent to {step.Peer}: wait until that is over";
+            if (s.Vm(vm).Destroyed is not null) continue;
+            if (r.Chosen is { } chosen)
+                return $"{vm} is to start on the copy that {chosen} has: start it first, "
+                    + $"or take that choice back with actorha vm start {vm} --use-copy-on {r.Source}";
+            // The jobs to an outdated copy are noted with that copy.
+            var isAboutToEnable = !s.IsObserving && Outdated(r).IsEmpty && s.Config.Hosts.Keys.All(host => s.Host(host).IsLiving);
+            if (isAboutToEnable && r.HeldJobs is [var job, ..]) return $"ActorHa has disabled the job {job} of {vm}: wait until it is enabled";
         }
         return null;
     }

@@ -116,8 +116,8 @@ internal sealed class Caretaker(WorldModel world, Plan plan, HealedSite site)
                 site.Admin.Command(new UseCopy(vm, site.Core.Name, Operator));
             if (s.Vm(vm) is { IsReplicaUnknown: true } unknown && Says($"actorha vm start {vm} --use-copy-on"))
                 site.Admin.Command(new UseCopy(vm, unknown.Replication?.Source ?? site.Core.Name, Operator));
-            var hasChosenThatCopy = s.Vm(vm) is { Replication.Source: var source, Home: var home }
-                && site.IsLost(source) && home == site.Core.Name;
+            var hasChosenThatCopy = s.Vm(vm) is { Replication: { } replication, Home: var home }
+                && (replication.Chosen == home || (site.IsLost(replication.Source) && home == site.Core.Name));
             if (Says($"{vm}: its configuration is on") && s.Vm(vm).Replication is { } r && !hasChosenThatCopy)
                 SimReplication.Of(world, vm)!.MoveByHand(world.Member(r.Source));
             if (Says($"{vm}: its job to")) site.Admin.Command(ReplicationFaults.Discard(world, vm, Operator));

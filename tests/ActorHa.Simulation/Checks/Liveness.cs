@@ -193,7 +193,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
         if (!stays && stillHeld is not null) return $"the disks of {stillHeld.Vm} stay held";
         var toAbsentHosts = world.Storage.Zfs.Guests.SelectMany(guest => guest.Jobs)
             .Where(job => s.Config.Hosts.ContainsKey(job.Target.Name) && s.Host(job.Target.Name).Joined == Incarnation.None);
-        var held = s.Vms.Values.SelectMany(vm => vm.Replication?.HeldJobs ?? []).ToList();
+        // No job may run while a chosen copy has not started. Whether its guest may wait was judged above.
+        var held = s.Vms.Values.SelectMany(vm => vm.Replication is { Chosen: null } r ? r.HeldJobs : []).ToList();
         var awaitAJoin = !held.Except(toAbsentHosts.Select(job => job.Id)).Any();
         if (_site.Lost.Length == 0 && !stays && held.Count > 0 && !world.Audit.Exempt(Exemption.JobToAbsentHost, awaitAJoin))
             return $"a job stays disabled: {string.Join(", ", held)}";

@@ -27,7 +27,8 @@ internal sealed class Script
 
     public Random Dice { get; }
 
-    public VmName Vm { get; }
+    /// <summary>The VM that its steps are about.</summary>
+    public VmName Vm { get; set; }
 
     public ClusterConfig Config => World.Journal.State.Config;
 

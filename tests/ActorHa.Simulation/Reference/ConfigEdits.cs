@@ -19,7 +19,7 @@ internal static class ConfigEdits
     public static readonly ImmutableArray<FaultKind> All =
     [
         .. OfSettings,
-        Kind("a guest leaves the configuration, and returns", LeaveAndReturn),
+        Kind("a guest leaves the configuration, and returns", s => s.AtTheEnd(TakeOut(s))),
         Kind("a guest is renamed", s => Apply(s, s.Config.Vms.Remove(s.Vm).SetItem(NewName(s), s.Config.Vms[s.Vm]))),
         Kind("an older file is applied", s =>
         {
@@ -28,22 +28,26 @@ internal static class ConfigEdits
         }),
     ];
 
+    /// <summary>Takes the script's guest out of the configuration for so many seconds.</summary>
+    public static void TakeOutAndBringBack(Script s, double after) => s.After(after, TakeOut(s));
+
     private static FaultKind Kind(string name, Action<Script> play) => Script.Kind(name, "edit", play);
 
     private static TimeSpan Seconds(int seconds) => TimeSpan.FromSeconds(seconds);
 
     private static VmName NewName(Script s) => new($"{s.Vm}2");
 
-    private static void LeaveAndReturn(Script s)
+    /// <summary>Removes or releases the script's guest. Returns what adds it again, perhaps under another name.</summary>
+    private static Action TakeOut(Script s)
     {
-        var guest = s.Config.Vms[s.Vm];
-        var name = s.Pick(s.Vm, NewName(s));
-        Apply(s, s.Config.Vms.Remove(s.Vm), released: s.OneIn(2) ? [s.Vm] : []);
-        s.AtTheEnd(() =>
+        var (oldName, guest) = (s.Vm, s.Config.Vms[s.Vm]);
+        var name = s.Pick(oldName, NewName(s));
+        Apply(s, s.Config.Vms.Remove(oldName), released: s.OneIn(2) ? [oldName] : []);
+        return () =>
         {
-            var isGone = !s.Config.Vms.ContainsKey(name) && s.Config.Vms.Values.All(other => other.Definition != guest.Definition);
-            if (isGone && !s.Config.Vms.ContainsKey(s.Vm)) Apply(s, s.Config.Vms.Add(name, s.OneIn(2) ? guest : Edit(s, guest)));
-        });
+            var isThere = s.Config.Vms.Any(other => other.Key == name || other.Key == oldName || other.Value.Definition == guest.Definition);
+            if (!isThere) Apply(s, s.Config.Vms.Add(name, s.OneIn(2) ? guest : Edit(s, guest)));
+        };
     }
 
     private static VmConfig Edit(Script s, VmConfig guest)

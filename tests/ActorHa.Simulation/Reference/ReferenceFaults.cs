@@ -10,6 +10,9 @@ internal static class ReferenceFaults
     /// <summary>An operator stops, starts or moves a guest, or decides about its copies.</summary>
     public static readonly FaultKind GuestCommand = Kind("an operator deals with a guest", DealWithGuest);
 
+    /// <summary>Whenever a guest is down, an operator soon tries something on it, with a command or in the configuration.</summary>
+    public static readonly FaultKind Impatience = Kind("an operator tries things on guests that are down", s => TryThings(s, left: 8));
+
     /// <summary>A member fails just after one of its next steps.</summary>
     public static readonly FaultKind Interruption = Kind("a member is interrupted at a step", s => Interrupt(s, s.Member));
 
@@ -29,7 +32,7 @@ internal static class ReferenceFaults
             s.After(at + s.UpTo(10), () =>
             {
                 host.Machine.Supply.SetCord(isIn: true);
-                if (s.OneIn(2)) Interrupt(s, host);
+                if (!s.OneIn(4)) Interrupt(s, host);
             });
         }
     });
@@ -40,24 +43,15 @@ internal static class ReferenceFaults
     /// </summary>
     public static readonly FaultKind Recovery = Kind("the cluster is recovered on its last host", s =>
     {
-        if (s.World.Recovery.HasHappened || s.World.Members.Any(member => member.Machine.IsGone)) return;
         var last = s.Pick(s.World.Hosts);
         var lost = s.World.Members.Remove(last);
-        foreach (var member in lost)
+        var missesAFailover = s.OneIn(2);
+        if (missesAFailover) last.Machine.Supply.SetCord(isIn: false);
+        s.AtTheEnd(() => last.Machine.Supply.SetCord(isIn: true));
+        s.After(missesAFailover ? s.UpTo(FailoverWithin) : 0, () =>
         {
-            member.Machine.Supply.SetCord(isIn: false);
-            member.Machine.IsGone = true;
-        }
-
-        s.After(2 + s.UpTo(10), () => s.World.Recovery.Recover(last));
-        s.AtTheEnd(() =>
-        {
-            foreach (var member in lost)
-            {
-                member.Machine.IsGone = false;
-                if (s.World.Recovery.HasHappened) s.World.Recovery.Replace(member);
-                else member.Machine.PowerOn();
-            }
+            if (s.World.Recovery.HasHappened || s.World.Members.Any(member => member.Machine.IsGone)) return;
+            RecoverOn(s, last, lost);
         });
     });
 
@@ -107,10 +101,10 @@ internal static class ReferenceFaults
 
     /// <summary>All of them.</summary>
     public static ImmutableArray<FaultKind> All =>
-        [GuestCommand, Interruption, LongLoss, Recovery, CutOff, Drill, Destroyed, RebootInside, .. OfReplication];
+        [GuestCommand, Impatience, Interruption, LongLoss, Recovery, CutOff, Drill, Destroyed, RebootInside, .. OfReplication];
 
     /// <summary>The names of the faults that suit a site with replicas.</summary>
-    public static IEnumerable<string> OfReplicas => OfReplication.Concat([LongLoss, LongLoss, GuestCommand]).Select(kind => kind.Name)
+    public static IEnumerable<string> OfReplicas => OfReplication.Concat([LongLoss, LongLoss, LongLoss, Recovery]).Select(kind => kind.Name)
         .Concat(["people disable a replication job", "a replicated VM is moved offline", "the source is lost in a task"]);
 
     /// <summary>The seconds that a fault needs for all its steps.</summary>
@@ -119,7 +113,8 @@ internal static class ReferenceFaults
         "host shut down" or "member rebooted in order" => 8,
         "agent stop announced" or "agent restarted in order" => 1,
         _ when kind == LongLoss => FailoverWithin + 25,
-        _ when kind == Recovery || kind == DisputeFault.Kind => 40,
+        _ when kind == Recovery => FailoverWithin + 45,
+        _ when kind == DisputeFault.Kind => 40,
         _ when kind == Drill => 25,
         _ => 0,
     };
@@ -142,6 +137,40 @@ internal static class ReferenceFaults
         var commands = s.Pick<Command[]>([stop], [start], [move], [discard], [choice], [stop, choice], [stop, choice]);
         foreach (var (i, command) in commands.Index()) s.After(3 * i, () => s.World.Admin.Command(command));
     }
+
+    private static void RecoverOn(Script s, SimMember last, ImmutableArray<SimMember> lost)
+    {
+        foreach (var member in lost)
+        {
+            member.Machine.Supply.SetCord(isIn: false);
+            member.Machine.IsGone = true;
+        }
+
+        last.Machine.PowerOn();
+        s.After(3 + s.UpTo(10), () => s.World.Recovery.Recover(last, copyEndsAt: (int)last.SeenIn(s.World.Journal.Line)));
+        s.AtTheEnd(() =>
+        {
+            foreach (var member in lost)
+            {
+                member.Machine.IsGone = false;
+                if (s.World.Recovery.HasHappened) s.World.Recovery.Replace(member);
+                else member.Machine.PowerOn();
+            }
+        });
+    }
+
+    private static void TryThings(Script s, int left) => s.After(3 + s.UpTo(20), () =>
+    {
+        var down = s.Config.Vms.Keys.Where(vm => s.World.RunsOn(vm.Value).IsEmpty).ToList();
+        if (down.Count > 0)
+        {
+            s.Vm = s.Pick(down);
+            if (s.OneIn(3)) ConfigEdits.TakeOutAndBringBack(s, after: s.UpTo(3));
+            else DealWithGuest(s);
+        }
+
+        if (down.Count == 0 || left > 1) TryThings(s, down.Count == 0 ? left : left - 1);
+    });
 
     private static void Interrupt(Script s, SimMember member)
     {

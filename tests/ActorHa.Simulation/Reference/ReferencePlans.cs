@@ -80,12 +80,13 @@ public static class ReferencePlans
         return new(seed, Variant.Plain, end, dice.Next(2), fate, [.. past.Faults, .. faults]) { Reference = site };
     }
 
-    /// <summary>A site's past: settings that its administrator has changed, and a part that has failed for good.</summary>
+    /// <summary>A site's past: changed settings, an impatient operator, and a part that has failed for good.</summary>
     private static (List<Fault> Faults, double Seconds) DrawPast(ReferenceSite site, Random dice)
     {
         var faults = new List<Fault>();
         if (dice.Next(3) == 0)
             foreach (var edit in ConfigEdits.OfSettings) Add(edit.Name);
+        if (dice.Next(3) == 0) Add(ReferenceFaults.Impatience.Name);
         var hasLostCable = site.Definition.HasSecondLink && dice.Next(3) == 0;
         if (hasLostCable) Add(LinkFaults.All[1].Name);
         if (dice.Next(6) == 0) Add(Damages[dice.Next(Damages.Length)]);

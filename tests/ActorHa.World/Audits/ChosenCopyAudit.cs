@@ -58,8 +58,19 @@ internal sealed class ChosenCopyAudit(WorldModel world) : GuaranteeAudit(world, 
         var words = entry.Because.Split(' ', ',');
         var (vm, host, _) = _commands.First(one => words.Contains(one.Vm.Value) && words.Contains(one.Host.Value));
         var isBinding = World.Members.All(member => member.AgentVersion >= Readers.Today);
+        if (isBinding && IsKnownToLackADisk(s, vm, World.Member(host)))
+            Audit.Breach("I6", $"the copy of {vm} on {host} is chosen, though that host lacks one of its disks");
         _choices[vm] = new(World.Member(host), s.Config.Vms[vm].Definition, isBinding);
     }
+
+    /// <summary>A host reports on its replica only while the configuration is on the source.</summary>
+    private bool IsKnownToLackADisk(ClusterState s, VmName vm, SimMember host) =>
+        SimReplication.Of(World, vm)?.PoolOf(host) is { LacksADiskSince: { } since } pool
+        && pool.Disks.Contains(null)
+        && s.Vm(vm).Replication is { } recorded
+        && recorded.ReportOf(s, host.Name) is not null
+        && recorded.Source == SimReplication.Of(World, vm)!.Home.Name
+        && Audit.Knowledge.HasWatched(host, since);
 
     /// <summary>A copy that a migration or a resynchronisation has made from the chosen one has no other data.</summary>
     private bool HasOtherData(SimProcess process, SimMember host, SimMember chosen)

@@ -28,12 +28,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
 
     public void Committed(JournalEntry entry)
     {
-        foreach (var applied in entry.Events.OfType<ConfigurationApplied>())
-        {
-            replication.Configured(_config, applied.Config);
-            _config = applied.Config;
-        }
-
+        foreach (var applied in entry.Events.OfType<ConfigurationApplied>()) Follow(applied.Config);
         _isAccepted |= entry.Command == "use copy" && entry.Events.OfType<VmWanted>().Any(e => e.Vm == replication.Vm);
         var changes = entry.Events.OfType<VmSourceChanged>().Where(e => e.Vm == replication.Vm).ToList();
         _stated.AddRange(changes);
@@ -122,12 +117,20 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
     public void Tick()
     {
         var (home, s) = (replication.Home, State);
+        // A restore or a recovery may bring an older configuration back.
+        Follow(s.Config);
         var works = home is { Mind: { View.Quorate: true, ReadOnly: null } mind, MindStuck: false, Machine.StorageStalls: false }
             && mind.State.Index == s.Index && s is { IsObserving: false, Restored: 0 }
             && s.Host(home.Name) is { IsLiving: true, IsClosed: false } && s.Config.Vms.ContainsKey(replication.Vm)
             && !World.Journal.Faults.ContainsKey(home.Name);
         foreach (var job in replication.Jobs.Where(job => job.ByPeopleFor is not null))
             job.ByPeopleFor = job.ByPeopleFor >= NoticesWithin ? null : (job.ByPeopleFor + 1) * (works ? 1 : 0);
+    }
+
+    private void Follow(ClusterConfig config)
+    {
+        replication.Configured(_config, config);
+        _config = config;
     }
 
     /// <summary>

@@ -13,8 +13,10 @@ public sealed class SimRecovery(WorldModel world)
     private static readonly TimeSpan Restarting = TimeSpan.FromSeconds(3), LookAtCertificates = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan KeepsRecords = TimeSpan.FromSeconds(1);
 
+    private SimMember? _lastHost;
+
     /// <summary>Whether a host has recovered the cluster.</summary>
-    public bool HasHappened { get; private set; }
+    public bool HasHappened => _lastHost is not null;
 
     /// <summary>The recovered host has replaced its secrets, as <c>member replace</c> does.</summary>
     public bool HasNewSecrets { get; set; }
@@ -42,7 +44,7 @@ public sealed class SimRecovery(WorldModel world)
             if (IsRefused(host, readsPower: true)) return;
             var former = world.Journal.Recover(host, first);
             foreach (var lost in world.Members.Remove(host)) lost.Journal = former;
-            HasHappened = true;
+            _lastHost = host;
         });
     }
 
@@ -66,6 +68,7 @@ public sealed class SimRecovery(WorldModel world)
         world.Say(member.Name.Value, "joins as a replacement");
         member.KillAgent();
         (member.Journal, member.Seen, member.OtherAuthority) = (world.Journal, null, []);
+        if (_lastHost is not null) member.Secrets.CopyFrom(_lastHost.Secrets);
         member.Machine.PowerOn();
         member.StartAgent();
     }

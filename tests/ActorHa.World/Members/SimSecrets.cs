@@ -31,6 +31,13 @@ public sealed class SimSecrets(WorldModel world, SimMember member) : IJournalKey
     /// <inheritdoc/>
     public bool Verifies(string key, ReadOnlySpan<byte> content, string signature) => Sign(key, content) == signature;
 
+    /// <summary>A replacement gets the keys of the host that has invited it.</summary>
+    internal void CopyFrom(SimSecrets inviter)
+    {
+        Accepted.Clear();
+        Accepted.AddRange(inviter.Accepted);
+    }
+
     /// <summary>The command with which the agent would record its next step; null = none is due.</summary>
     internal TrustCommand? Step()
     {

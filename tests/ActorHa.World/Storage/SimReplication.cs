@@ -94,7 +94,7 @@ public sealed class SimReplication
         var current = PoolOf(Home).Disks[1];
         foreach (var pool in Jobs.Select(job => PoolOf(job.Target)))
             if (!IsLocked && pool.Hold is null && current is not null && pool.Disks[1]?.Writes.IsSubsetOf(current.Writes) == true)
-                pool.Disks[1] = null;
+                (pool.Disks[1], pool.LacksADiskSince) = (null, _world.Time.Now);
     }
 
     /// <summary>The cause of failing runs is removed, and a person has the jobs run now.</summary>

@@ -85,6 +85,9 @@ public sealed class SimPool
     /// <summary>Its two disks; null = missing.</summary>
     public SimVolume?[] Disks { get; } = new SimVolume?[2];
 
+    /// <summary>When the guest last got a disk that this host had no replica of; null = never.</summary>
+    public Instant? LacksADiskSince { get; internal set; }
+
     /// <summary>The copies that were kept, by name.</summary>
     public SortedDictionary<string, SimVolume?[]> Kept { get; } = new(StringComparer.Ordinal);
 

@@ -74,6 +74,20 @@ public sealed class SimInventory(WorldModel world)
         world.Say("people", $"{vm} is restored from a backup");
     }
 
+    /// <summary>
+    /// A hypervisor knows a guest by its definition. So a released guest that is added under another name is that VM's process.
+    /// </summary>
+    internal void FollowRenames(ClusterState before, ClusterState after)
+    {
+        foreach (var (vm, config) in after.Config.Vms.Where(vm => vm.Value.HasOtherStarters && !before.Config.Vms.ContainsKey(vm.Key)))
+            foreach (var processes in world.Hosts.Select(host => host.Machine.Processes))
+            {
+                var disks = world.Storage.DisksOf(config.Definition);
+                var at = processes.FindIndex(old => !after.Vms.ContainsKey(old.Vm) && !disks.IsEmpty && disks.Equals(old.Guest.Disks));
+                if (at >= 0 && processes[at].Guest.Driver == config.Driver) processes[at] = processes[at] with { Vm = vm };
+            }
+    }
+
     /// <summary>A host has lost its power.</summary>
     internal void PowerLost(SimMember host)
     {
