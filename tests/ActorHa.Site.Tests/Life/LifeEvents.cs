@@ -174,14 +174,15 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         await Task.WhenAll(SiteMachines.Hosts.Select(host => Console.ExecuteAsync(host, "systemctl poweroff")));
         foreach (var host in SiteMachines.Hosts) await AwaitAsync($"{host} to be off", async () => !(await _lab.StatusAsync())[host].Power);
         var history = await Console.RunAsync("witness", "history --limit 100");
-        foreach (var host in SiteMachines.Hosts) Assert.Matches($"{host} has every write", history);
+        var sinceTheStop = history[history.LastIndexOf("stops the cluster", StringComparison.Ordinal)..];
+        foreach (var host in SiteMachines.Hosts) Assert.Contains($"{host} has every write", sinceTheStop);
 
         foreach (var host in SiteMachines.Hosts) await SetCordAsync(host, isIn: false);
         await SetCordAsync(SiteMachines.Hosts.Single(host => host != late), isIn: true);
         await AwaitFailoverAsync(late);
         await SetCordAsync(late, isIn: true);
         // ActorHa has switched off the outlet of a host that was shut down, so that host stays off.
-        await Console.RunAsync(SiteMachines.Hosts.Single(host => host != late), $"power on {late}");
+        await Console.RunAsync(SiteMachines.Hosts.Single(host => host != late), $"power on {late} --yes");
         return new(SiteFiles.Vms);
     }
 
