@@ -20,8 +20,7 @@ internal static class ReleasedVersion
         set -e
         work=$(mktemp -d)
         trap 'rm -rf "$work"' EXIT
-        git -c safe.directory='*' -C "$1" archive "$2" -- src hocon Directory.{Build,Packages}.props global.json .editorconfig |
-          tar -x -C "$work"
+        git -c safe.directory='*' -C "$1" archive "$2" -- . ':!tests' | tar -x -C "$work"
         dotnet build "$work/src/ActorHa.Agent" -c Release --nologo -v q -p:NuGetAudit=false >&2
         rm -rf "$3"
         mv "$work/src/ActorHa.Agent/bin/Release/net10.0" "$3"

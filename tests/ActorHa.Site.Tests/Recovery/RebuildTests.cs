@@ -22,7 +22,10 @@ public sealed class RebuildTests(ITestOutputHelper output) : InstalledSiteTests(
         await JoinAsync("witness", token);
         await BothRunAsync();
 
-        await Terminal.RunAsync("applejack", "config set links.direct.applejack=198.51.100.1 links.direct.rainbowdash=198.51.100.2");
+        const string Cable = """cluster.links.direct { applejack = "198.51.100.1", rainbowdash = "198.51.100.2" }""";
+        var file = $"{Paths.Shared}/with-cable.conf";
+        await File.WriteAllTextAsync(file, $"{await Terminal.RunAsync("applejack", "config show")}\n{Cable}\n");
+        await Terminal.RunAsync("applejack", $"config apply {file} --yes");
         await StatusAsync("rainbowdash", "the cable to be used", status => status.Links?.Any(link => link.Link == "direct") == true);
         await Terminal.RunAsync("applejack", "maintenance on");
         await Lab.AskAsync("cable", "applejack", "direct", "down");
