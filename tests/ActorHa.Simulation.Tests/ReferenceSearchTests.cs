@@ -35,19 +35,19 @@ public sealed class ReferenceSearchTests
     [Fact]
     public void A_finding_is_reduced_to_a_story_that_finds_it_again()
     {
-        // A device that says "off" of a running host again and again defeats any fence.
-        var lies = Enumerable.Range(0, 60).Select(i => new Fault(2 + (i * 0.05), "one false off", 0, 1, 0));
-        Fault[] others = [new(0, "leader lost", 0, 1, 0), new(0.5, "SETs ignored", 0, 60, 0), new(1, "isolated", 0, 60, 0)];
+        // Without this exemption, the fence of a host that is only cut off is a finding.
+        var withheld = Exemption.HostCouldNotAnswer;
         var site = new ReferenceSite("chassis", [ReferenceSite.History]);
-        var found = Run.Play(new(1, Variant.Plain, 20, 0, Fate.Healed, [.. others, .. lies]) { Reference = site });
-        Assert.NotNull(found.Breach);
+        var plan = new Plan(1, Variant.Plain, 30, 0, Fate.Healed, [new(0, "leader lost", 0, 1, 0), new(5, "isolated", 0, 60, 0)]);
 
-        var reduced = Shrink.Of(found);
+        var reduced = Shrink.Of(Play(plan with { Reference = site }), Play);
         var story = ReferenceStory.Of(reduced.Plan);
 
-        Assert.DoesNotContain("leader lost", story);
-        Assert.DoesNotContain(ReferenceSite.History, story);
-        Assert.StartsWith(reduced.Breach!, Assert.Throws<BreachException>(() => ReferenceStory.NewPlayer().Play(story)).Message);
+        Assert.Equal("site chassis 1\nrun 5\nfault applejack 60 0 isolated\nrun 25\nexpect recovery\n----\n", story);
+        var player = new Player { MoreCommands = new ReferenceStory(), Withheld = withheld };
+        Assert.StartsWith(reduced.Breach!, Assert.Throws<BreachException>(() => player.Play(story)).Message);
+
+        RunResult Play(Plan one) => ReferenceStory.Play(one, withheld);
     }
 
     [Fact]

@@ -37,7 +37,9 @@ internal static class KeepingRules
         if (!s.AllHave(Feature.CopiesAside)) return renaming;
         // The source's first report names the snapshot with which it has gone on.
         if (r.ReportOf(s, r.Source) is not { } source) return null;
-        return source.Former is { } common ? renaming with { Aside = TermsOf(s, r.On(v.Self), name, common) } : renaming;
+        // Without a failover, as when this host was lost during a takeover, that is the source's newest one.
+        var common = source.Former ?? source.Snapshot;
+        return common is null ? renaming : renaming with { Aside = TermsOf(s, r.On(v.Self), name, common) };
     }
 
     /// <summary>Whether an open step must stop copying, because the disks may become the current ones.</summary>

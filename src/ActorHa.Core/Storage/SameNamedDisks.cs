@@ -19,7 +19,7 @@ internal static class SameNamedDisks
     public static ImmutableArray<UnrecordedDisk> Unrecorded(ClusterState s, VmName vm, DiskFacts facts)
     {
         var state = s.Vm(vm);
-        if (state is not { Pin: null, Replication: null } || facts.Replication is { HasLocalDisks: true }) return [];
+        if (state is not { Pin: null, Replication: null }) return [];
         var exact = facts.Identities.Where(disk => disk.IsExact).Select(disk => new UnrecordedDisk(disk.Name, IsThere: true, disk.Id));
         var anonymous = facts.Doubts.Where(disk => disk.Remedy is null).Select(disk => disk.Name)
             .Except(s.Config.Vms[vm].SharedDevices)

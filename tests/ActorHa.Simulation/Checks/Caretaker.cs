@@ -120,6 +120,13 @@ internal sealed class Caretaker(WorldModel world, Plan plan, HealedSite site)
                 && (replication.Chosen == home || (site.IsLost(replication.Source) && home == site.Core.Name));
             if (Says($"{vm}: its configuration is on") && s.Vm(vm).Replication is { } r && !hasChosenThatCopy)
                 SimReplication.Of(world, vm)!.MoveByHand(world.Member(r.Source));
+            // A guest without failover runs only on the first host of its list, so the file must name the host that has its disks.
+            if (!config.Failover && Says($"{vm} waits on") && Says("its configuration is on another host") && s.Vm(vm).Home is { } at)
+            {
+                var vms = s.Config.Vms.SetItem(vm, config with { Hosts = [at] });
+                site.Admin.Command(new ApplyConfig("text", $"home{s.ConfigNumber}", s.Config with { Vms = vms }, null, Operator));
+                site.Admin.Command(new WantVm(vm, false, Operator));
+            }
             if (Says($"{vm}: its job to")) site.Admin.Command(ReplicationFaults.Discard(world, vm, Operator));
             foreach (var host in site.Lost.Where(host => Says($"Bring {host.Name} back") && s.Host(host.Name).IsLiving))
                 site.Core.Command(new PowerHost(host.Name, false, true, Operator));

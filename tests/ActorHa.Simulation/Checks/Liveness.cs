@@ -170,6 +170,9 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (s.OperationOf(vm) is { } operation && !stays && !awaitsItsHost) return $"{vm} is in {operation}";
             if (v.Active && v.MoveTo is null && running.Any(m => s.Owns(m.Name, vm) && m.Machine.Processes.Exists(p => IsIts(p, vm, v)))) continue;
             if (world.Audit.Exempt(Exemption.DataOnLostHost, _site.Lost.Length > 0 && !_site.HasUsableCopy(_site.Core, vm))) continue;
+            // A replicated guest is tied to its host only until the journal follows its replicas.
+            if (config.MaxDataLoss is not null && v is { Replication: null, Pin: not null } && SimReplication.Of(world, vm) is not null)
+                return $"the replicas of {vm} are not followed";
             if (world.Audit.Exempt(Exemption.DataOnLostHost, v.Pin is { } pin && _site.IsLost(pin.Host))) continue;
             var allowed = UsableHosts(s, vm, running);
             var mayUseAReplica = v.Replication is not null && config.Failover && config.MayRunOn(_site.Core.Name);

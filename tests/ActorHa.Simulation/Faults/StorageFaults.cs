@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorHa.Core;
 using ActorHa.World;
 
 namespace ActorHa.Simulation;
@@ -122,7 +123,7 @@ internal static class StorageFaults
         (world.Storage.HasDrivers, world.Storage.NamesBoots) = (kind != StorageKind.None, kind == StorageKind.Ceph);
         if (kind >= StorageKind.Zfs) ReplicationFaults.Prepare(world, kind);
         else if (kind >= StorageKind.Drbd) world.Storage.Replicas.AddRange([Resource("disk0"), Resource("disk1")]);
-        else if (kind >= StorageKind.LocalFile) world.Storage.Namesakes.Add(new(world, "disk0", hasId: kind == StorageKind.LocalFile));
+        else if (kind >= StorageKind.LocalFile) AddLocalDisk(world, hasId: kind == StorageKind.LocalFile);
 
         SimReplica Resource(string disk) => new(world, disk, isGuarded: kind is StorageKind.Drbd or StorageKind.DrbdTwoPrimaries)
         {
@@ -146,6 +147,21 @@ internal static class StorageFaults
     {
         s.World.Storage.Replicas.ForEach(replica => replica.IsCut = true);
         s.AtTheEnd(() => MendLink(s.World));
+    }
+
+    /// <summary>While the site settles, its operator chooses the first host's disk for the VM's first start.</summary>
+    private static void AddLocalDisk(WorldModel world, bool hasId)
+    {
+        var vm = new VmName("vm0");
+        world.Storage.Namesakes.Add(new(world, "disk0", hasId));
+        for (var second = 6.0; second < 13; second += 0.5) world.Time.After(TimeSpan.FromSeconds(second), Choose);
+
+        void Choose()
+        {
+            var state = world.Journal.State.Vm(vm);
+            if (state is { Active: false, Copies.IsEmpty: false, Storage: not { IsAccepted: true } })
+                world.Hosts[0].Command(new UseCopy(vm, state.Owner?.Host ?? world.Hosts[0].Name, Script.Operator));
+        }
     }
 
     private static void MendLink(WorldModel world) => world.Storage.Replicas.ForEach(replica => replica.IsCut = false);

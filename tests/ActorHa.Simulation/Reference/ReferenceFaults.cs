@@ -7,6 +7,9 @@ namespace ActorHa.Simulation.Reference;
 /// <summary>The faults that only the search of the reference sites draws. They wait for the site to react, however long its timers are.</summary>
 internal static class ReferenceFaults
 {
+    /// <summary>The seconds within which a reference site starts a guest after a pulled cord, with some to spare.</summary>
+    private const double FailoverWithin = 45;
+
     /// <summary>An operator stops, starts or moves a guest, or decides about its copies.</summary>
     public static readonly FaultKind GuestCommand = Kind("an operator deals with a guest", DealWithGuest);
 
@@ -23,7 +26,8 @@ internal static class ReferenceFaults
         s.AtTheEnd(() => host.Machine.Supply.SetCord(isIn: true));
         host.Machine.Supply.SetCord(isIn: false);
         if (s.OneIn(4)) Interrupt(s, s.OtherHost());
-        s.When(() => s.Host != host || s.World.Time.Now - began > TimeSpan.FromSeconds(FailoverWithin), React, every: 0.5);
+        var patience = TimeSpan.FromSeconds(s.OneIn(4) ? s.UpTo(FailoverWithin) : FailoverWithin);
+        s.When(() => !s.World.RunsOn(s.Vm.Value).IsEmpty || s.World.Time.Now - began > patience, React, every: 0.5);
 
         void React()
         {
@@ -75,6 +79,28 @@ internal static class ReferenceFaults
         s.After(5 + s.UpTo(10), () => s.World.OtherHost(host, salt: 0).Command(drill));
     });
 
+    /// <summary>A host's disks give errors, and it can neither end nor flush the guest that has used them.</summary>
+    public static readonly FaultKind LostStorage = Kind("a host loses its storage, and cannot end a guest", s =>
+    {
+        s.Meanwhile(s.Host.Machine.Unkillable, s.Vm);
+        if (Catalogue.Of("disks give I/O errors").Start(s.World, s.Fault with { Member = s.Host.Number }) is { } end) s.AtTheEnd(end);
+    });
+
+    /// <summary>A host loses its guests' link, and their migrations over the direct cable take minutes.</summary>
+    public static readonly FaultKind SlowEvacuation = Kind("a host is isolated, and its migrations are slow", s =>
+    {
+        s.World.CopyTakes = TimeSpan.FromSeconds(30 + s.UpTo(120));
+        s.AtTheEnd(() => s.World.CopyTakes = TimeSpan.FromSeconds(1));
+        if (LinkFaults.All[0].Start(s.World, s.Fault with { Member = s.Host.Number }) is { } end) s.AtTheEnd(end);
+    });
+
+    /// <summary>After an update, a host boots with another driver for its watchdog.</summary>
+    public static readonly FaultKind OtherWatchdog = Kind("a host boots with another watchdog driver", s =>
+    {
+        s.Host.Watchdog.Identity = "another chip";
+        Catalogue.Of("quick reboot").Start(s.World, s.Fault with { Member = s.Host.Number });
+    });
+
     /// <summary>People destroy a guest, and restore it with its hook.</summary>
     public static readonly FaultKind Destroyed = Kind("a guest is destroyed and restored", s =>
     {
@@ -85,10 +111,8 @@ internal static class ReferenceFaults
     public static readonly FaultKind RebootInside =
         Kind("a container reboots from inside", s => HypervisorTasks.RebootInside(s.World, s.Host, s.Vm));
 
-    /// <summary>The longest failover of a reference site, in seconds, with some to spare.</summary>
-    private const double FailoverWithin = 45;
-
-    private static readonly ImmutableArray<FaultKind> OfReplication =
+    /// <summary>What can be wrong with a guest's replication for a long time.</summary>
+    public static readonly ImmutableArray<FaultKind> OfReplication =
     [
         Replicated("replication runs fail", (s, it) =>
         {
@@ -101,10 +125,13 @@ internal static class ReferenceFaults
 
     /// <summary>All of them.</summary>
     public static ImmutableArray<FaultKind> All =>
-        [GuestCommand, Impatience, Interruption, LongLoss, Recovery, CutOff, Drill, Destroyed, RebootInside, .. OfReplication];
+    [
+        GuestCommand, Impatience, Interruption, LongLoss, Recovery, CutOff, Drill, LostStorage, SlowEvacuation, OtherWatchdog, Destroyed,
+        RebootInside, .. OfReplication,
+    ];
 
     /// <summary>The names of the faults that suit a site with replicas.</summary>
-    public static IEnumerable<string> OfReplicas => OfReplication.Concat([LongLoss, LongLoss, LongLoss, Recovery]).Select(kind => kind.Name)
+    public static IEnumerable<string> OfReplicas => OfReplication.Concat([LongLoss, LongLoss, LongLoss, Recovery, Recovery]).Select(kind => kind.Name)
         .Concat(["people disable a replication job", "a replicated VM is moved offline", "the source is lost in a task"]);
 
     /// <summary>The seconds that a fault needs for all its steps.</summary>
@@ -115,6 +142,7 @@ internal static class ReferenceFaults
         _ when kind == LongLoss => FailoverWithin + 25,
         _ when kind == Recovery => FailoverWithin + 45,
         _ when kind == DisputeFault.Kind => 40,
+        _ when kind == LostStorage || kind == SlowEvacuation => 90,
         _ when kind == Drill => 25,
         _ => 0,
     };
@@ -148,6 +176,7 @@ internal static class ReferenceFaults
 
         last.Machine.PowerOn();
         s.After(3 + s.UpTo(10), () => s.World.Recovery.Recover(last, copyEndsAt: (int)last.SeenIn(s.World.Journal.Line)));
+        if (s.OneIn(2)) s.After(15, () => TryThings(s, left: 4));
         s.AtTheEnd(() =>
         {
             foreach (var member in lost)
@@ -159,7 +188,7 @@ internal static class ReferenceFaults
         });
     }
 
-    private static void TryThings(Script s, int left) => s.After(3 + s.UpTo(20), () =>
+    private static void TryThings(Script s, int left) => s.After(2 + s.UpTo(15), () =>
     {
         var down = s.Config.Vms.Keys.Where(vm => s.World.RunsOn(vm.Value).IsEmpty).ToList();
         if (down.Count > 0)
@@ -176,7 +205,8 @@ internal static class ReferenceFaults
     {
         var kind = s.Pick(StepKind.Append, StepKind.Append, StepKind.Task, StepKind.Task, s.Pick(Enum.GetValues<StepKind>()));
         var stepsLeft = 1 + s.Dice.Next(kind == StepKind.Append ? 12 : 2);
-        var (failure, seconds) = (s.Pick("agent crashes", "quick reboot", "hung", "isolated"), s.UpTo(s.Pick(3, 40)));
+        var failure = s.Pick("agent crashes", "agent down", "quick reboot", "quick reboot", "hung", "isolated");
+        var seconds = s.UpTo(s.Pick(3, 40));
         s.World.OnStep += Count;
         s.AtTheEnd(() => s.World.OnStep -= Count);
 

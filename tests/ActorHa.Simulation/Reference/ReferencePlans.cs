@@ -76,6 +76,8 @@ public static class ReferencePlans
         var kinds = DrawKinds(site, count: isLong ? 8 : 1 + dice.Next(4), dice);
         var past = DrawPast(site, dice);
         var (faults, end) = DrawFaults(site, kinds, count: isLong ? 40 : 4 + dice.Next(9), past.Seconds, dice);
+        // Some rules wait for minutes, or for a whole fence-window.
+        if (isLong && dice.Next(5) == 0) end += TimeSpan.FromMinutes(65).TotalSeconds;
         var fate = kinds.Exists(NeedsAllMembers) ? Fate.Healed : Fates[dice.Next(Fates.Length)];
         return new(seed, Variant.Plain, end, dice.Next(2), fate, [.. past.Faults, .. faults]) { Reference = site };
     }
@@ -90,6 +92,8 @@ public static class ReferencePlans
         var hasLostCable = site.Definition.HasSecondLink && dice.Next(3) == 0;
         if (hasLostCable) Add(LinkFaults.All[1].Name);
         if (dice.Next(6) == 0) Add(Damages[dice.Next(Damages.Length)]);
+        if (site.Definition.HasReplicas && dice.Next(3) == 0)
+            Add(ReferenceFaults.OfReplication[dice.Next(ReferenceFaults.OfReplication.Length)].Name);
         // A watchdog's terms change a minute after the cable has failed.
         return (faults, faults.Count + (hasLostCable && dice.Next(2) == 0 ? 65 : 0));
 
@@ -127,15 +131,19 @@ public static class ReferencePlans
     /// <summary>The kinds that need a part which only some sites have.</summary>
     private static IEnumerable<string> OwnKinds(ReferenceSite site)
     {
-        string[] ofWatchdogs = ["watchdog refuses", ReferenceFaults.Drill.Name, DisputeFault.Kind.Name, ReferenceFaults.CutOff.Name];
+        string[] ofServers =
+        [
+            "watchdog refuses", ReferenceFaults.Drill.Name, DisputeFault.Kind.Name, ReferenceFaults.CutOff.Name,
+            ReferenceFaults.SlowEvacuation.Name, ReferenceFaults.OtherWatchdog.Name,
+        ];
         string[] ofLibvirt = ["external snapshot", "block copy", "block copy", "backup by an overlay"];
         return
         [
-            .. site.Definition.HasWatchdogs ? ofWatchdogs : [],
+            .. site.Definition.HasWatchdogs ? ofServers : [],
             .. site.Definition.HasReplicas ? ReferenceFaults.OfReplicas : [],
             .. site.Has(Libvirt) ? ofLibvirt : [],
             .. site.Has(Container) ? [ReferenceFaults.RebootInside.Name] : (string[])[],
-            .. site.Has(Health) ? HealthFaults.All.Select(kind => kind.Name) : [],
+            .. site.Has(Health) ? HealthFaults.All.Add(ReferenceFaults.LostStorage).Select(kind => kind.Name) : [],
         ];
     }
 

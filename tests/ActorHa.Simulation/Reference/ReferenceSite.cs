@@ -31,7 +31,7 @@ public sealed record ReferenceSite(string Name, ImmutableArray<string> Options)
     /// <summary>A machine boots in 20 s instead of 2 s.</summary>
     public const string SlowBoots = "slow-boots";
 
-    /// <summary>A machine boots as in the everyday table, and a whole volume takes as long.</summary>
+    /// <summary>A machine boots as in the everyday table, and a whole volume takes a minute.</summary>
     public const string RealTimes = "real-times";
 
     /// <summary>By then every guest runs, and every watchdog is armed.</summary>
@@ -64,7 +64,7 @@ public sealed record ReferenceSite(string Name, ImmutableArray<string> Options)
         if (site.HasReplicas && Has(RoomyPools)) world.Storage.Zfs.Fill(1.0 / 3);
         if (Has(SlowBoots)) world.BootTime = TimeSpan.FromSeconds(20);
         if (Has(RealTimes)) world.BootTime = TimeSpan.FromSeconds(SiteControls.HostBoot);
-        else world.Storage.Zfs.WholeVolume = TimeSpan.FromSeconds(5);
+        world.Storage.Zfs.WholeVolume = TimeSpan.FromSeconds(Has(RealTimes) ? 60 : 5);
     }
 
     private void Configure(Site.Builder site, int seed)

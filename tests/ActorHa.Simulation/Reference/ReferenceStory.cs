@@ -44,12 +44,12 @@ public sealed class ReferenceStory : IStoryCommands
         }
     }
 
-    /// <summary>Plays a plan's text.</summary>
-    public static RunResult Play(Plan plan)
+    /// <summary>Plays a plan's text, perhaps without granting one exemption.</summary>
+    public static RunResult Play(Plan plan, Exemption? withheld = null)
     {
         var began = Stopwatch.GetTimestamp();
         var story = new ReferenceStory();
-        var player = new Player { MoreCommands = story };
+        var player = new Player { MoreCommands = story, Withheld = withheld };
         var breach = Run.FindingOf(() => player.World, () => player.Play(Of(plan)));
         var liveness = story._liveness ?? new(player.World, plan);
         return new(plan, breach, player.World, liveness, Stopwatch.GetElapsedTime(began)) { ActingRules = story._coverage.Acting };

@@ -24,19 +24,13 @@ public static class DirectedLimitsOfGuests
             In(w, 5, () => Configure(w, Vm0, ConfigOf(w, Vm0) with { Definition = "@disk1~2" }));
             In(w, 6, () => BeginTask(w, A(w), Vm0, TaskScript.Start, 1));
         }, 15, Libvirt),
-        new("people run an unmanaged guest on the disk that it had left", w =>
+        new("under maintenance people run a guest on the disk that it had left", w =>
         {
-            var before = ConfigOf(w, Vm0);
-            w.Storage.BeginCopy(A(w), Vm0, "copy");
-            In(w, 2, () =>
-            {
-                A(w).CrashAgent(TimeSpan.FromSeconds(1));
-                w.Storage.Replace(A(w), Vm0, "copy");
-                A(w).Machine.End(Vm0);
-            });
-            In(w, 6, () => Configure(w, Vm0, null));
-            In(w, 12, () => People.Start(w, B(w), Vm0));
-            In(w, 14, () => Configure(w, Vm0, before));
+            var old = w.Storage.Configured(Vm0);
+            w.Storage.Replace(A(w), Vm0, "overlay");
+            In(w, 6, () => w.Admin.Command(new SetMaintenance(true, TimeSpan.FromSeconds(8), Person)));
+            In(w, 7, () => Kill(A(w), Vm0));
+            In(w, 8, () => B(w).Machine.Spawn(Vm0, epoch: null, disks: old));
             In(w, 22, () => Kill(B(w), Vm0));
         }, 30, Libvirt),
         new("a host is powered off by force under an unmanaged guest", w =>

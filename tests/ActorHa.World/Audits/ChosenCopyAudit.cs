@@ -65,8 +65,7 @@ internal sealed class ChosenCopyAudit(WorldModel world) : GuaranteeAudit(world, 
 
     /// <summary>A host reports on its replica only while the configuration is on the source.</summary>
     private bool IsKnownToLackADisk(ClusterState s, VmName vm, SimMember host) =>
-        SimReplication.Of(World, vm)?.PoolOf(host) is { LacksADiskSince: { } since } pool
-        && pool.Disks.Contains(null)
+        SimReplication.Of(World, vm)?.PoolOf(host) is { LacksADiskSince: { } since }
         && s.Vm(vm).Replication is { } recorded
         && recorded.ReportOf(s, host.Name) is not null
         && recorded.Source == SimReplication.Of(World, vm)!.Home.Name

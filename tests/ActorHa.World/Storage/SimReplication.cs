@@ -245,6 +245,7 @@ public sealed class SimReplication
     {
         var isWhole = PoolOf(target).Disks[disk] is null;
         if (isWhole) Zfs.SentWhole++;
+        if (disk == 1) PoolOf(target).LacksADiskSince = null;
         var fits = !isWhole || Zfs.Free(target) > SimZfs.VolumeSize;
         if (fits) Set(target, disk, volume, isByPeople);
         else Audit.Filled(target, isByPeople);

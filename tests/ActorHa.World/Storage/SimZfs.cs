@@ -69,12 +69,12 @@ public sealed class SimZfs(WorldModel world)
     private long SizeOf(SimMember host) => _sizes.GetValueOrDefault(host, LargePool);
 
     private long Used(SimMember host) =>
-        VolumeSize * Guests.SelectMany(guest => guest.PoolOf(host).Copies).Sum(c => c.Count(v => v is not null));
+        VolumeSize * Guests.Select(guest => guest.PoolOf(host)).Sum(pool => pool.Volumes);
 
     private IEnumerable<long> Missing(SimMember host) =>
         from guest in Guests
         where guest.PoolOf(host).Kept.Count > 0
-        from disk in guest.PoolOf(host).Disks
+        from disk in guest.PoolOf(host).Disks.SkipLast(guest.PoolOf(host).LacksADiskSince is null ? 0 : 1)
         where disk is null
         select VolumeSize;
 }
@@ -85,7 +85,10 @@ public sealed class SimPool
     /// <summary>Its two disks; null = missing.</summary>
     public SimVolume?[] Disks { get; } = new SimVolume?[2];
 
-    /// <summary>When the guest last got a disk that this host had no replica of; null = never.</summary>
+    /// <summary>
+    /// When the guest got a small new disk, of which this host has no replica yet; null = it has. The second disk is missing in its place,
+    /// and keeps its room.
+    /// </summary>
     public Instant? LacksADiskSince { get; internal set; }
 
     /// <summary>The copies that were kept, by name.</summary>
@@ -96,6 +99,9 @@ public sealed class SimPool
 
     /// <summary>The disks, and the kept copies.</summary>
     internal IEnumerable<SimVolume?[]> Copies => Kept.Values.Append(Disks);
+
+    /// <summary>How many volumes take room.</summary>
+    internal int Volumes => Copies.Sum(copy => copy.Count(volume => volume is not null)) + (LacksADiskSince is null ? 0 : 1);
 
     internal ReplicaSnapshot? Common =>
         ReplicaSnapshot.NewestCommon([.. Disks.Select(disk => disk?.Snapshots.Select(one => one.Snapshot).ToList() ?? [])]);

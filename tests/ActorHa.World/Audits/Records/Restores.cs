@@ -6,25 +6,25 @@ namespace ActorHa.World;
 internal sealed class Restores(WorldModel world) : AuditPart(world)
 {
     private readonly HashSet<MemberName> _notAdmitted = [];
-    private readonly HashSet<VmName> _notRun = [];
+    private readonly HashSet<SimReplication?> _notRun = [];
     private readonly HashSet<SimGuest> _unclaimed = [];
 
     /// <summary>Whether the host has not been admitted since.</summary>
     public bool AwaitsAdmission(MemberName host) => _notAdmitted.Contains(host);
 
-    /// <summary>Whether no guest of the VM has begun to run since, and no host has reported one.</summary>
-    public bool AwaitsRun(VmName vm) => _notRun.Contains(vm);
+    /// <summary>Whether a replicated guest has not begun to run since under any of its names, and no host has reported it.</summary>
+    public bool AwaitsRun(VmName vm) => _notRun.Contains(SimReplication.Of(World, vm));
 
     /// <summary>Whether the guest was running then, and has neither got an owner nor been left to people since.</summary>
     public bool IsUnclaimed(SimGuest guest) => _unclaimed.Contains(guest);
 
     /// <summary>A guest of this VM begins to run.</summary>
-    public void Executes(VmName vm) => _notRun.Remove(vm);
+    public void Executes(VmName vm) => _notRun.Remove(SimReplication.Of(World, vm));
 
     internal override void OnEntriesLost()
     {
         _notAdmitted.UnionWith(World.Hosts.Select(host => host.Name));
-        _notRun.UnionWith(World.Storage.Zfs.Guests.Select(guest => guest.Vm));
+        _notRun.UnionWith(World.Storage.Zfs.Guests);
         _unclaimed.UnionWith(World.Hosts.SelectMany(host => host.Machine.Processes).Select(process => process.Guest));
     }
 
@@ -49,6 +49,6 @@ internal sealed class Restores(WorldModel world) : AuditPart(world)
     private void Claimed(SimProcess process)
     {
         _unclaimed.Remove(process.Guest);
-        _notRun.Remove(process.Vm);
+        Executes(process.Vm);
     }
 }
