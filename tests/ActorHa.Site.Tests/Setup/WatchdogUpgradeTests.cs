@@ -76,7 +76,8 @@ public abstract class OlderSurvivorTestBase<TSite>(TSite site, ITestOutputHelper
         await Lab.ChassisAsync("silent", "on");
         var fault = await Lab.IsolateAsync(Host, alsoFromChassis: true);
         if (afterTheCut is not null) await afterTheCut();
-        await UntilAsync($"the watchdog to reset {Host}", async () => (await Lab.StatusAsync())[Host].BootId != boot);
+        await Running.AwaitAsync(
+            $"the watchdog to reset {Host}", async () => (await Lab.StatusAsync())[Host].BootId != boot, TimeSpan.FromMinutes(5));
         var livedMs = ActorHa.Lab.Guests.LabClock.Now - fault.AtMs;
         var recovery = await RecoveredAsync(fault, TimeSpan.FromMinutes(3));
         Report($"beside {release}: reset after {livedMs / 1000:0.0} s, proven off after {recovery.Proven / 1000:0.0} s");
