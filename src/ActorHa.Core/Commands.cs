@@ -143,7 +143,8 @@ public static class CommandDecider
                 "host release", $"{c.Operator} releases {c.Host}: its fence count is reset", new HostReleased(c.Host, c.Operator)),
         AnnounceStop c => Decision.Record("agent stop", $"the agent of {v.Self} stops for at most {c.Within.TotalSeconds:0} s", new AgentStopAnnounced(v.Self, c.Within)),
         LeaveHost when !v.IsHost => Decision.Record("agent stop", $"the agent of {v.Self} stops", new AgentStopAnnounced(v.Self, TimeSpan.Zero)),
-        LeaveHost c => Decision.Record("host leave", $"{v.Self} is being shut down: its VMs leave it", HostLeaving.Of(s, v.Self, c.IsReboot)),
+        LeaveHost c =>
+            Decision.Record("host leave", $"{v.Self} is being shut down: its VMs leave it", HostLeaving.Of(s, v.Self, c.IsReboot)),
         _ => Decision.Refused($"unknown command {command}"),
     };
 

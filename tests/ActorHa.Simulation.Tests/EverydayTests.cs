@@ -128,7 +128,8 @@ public sealed class EverydayTests
     public void A_single_fault_resets_a_server_only_if_an_agent_stays_down_or_a_host_stands_still()
     {
         var servers = EverydaySite.All.Single(site => site.Name == "servers");
-        var groups = EverydayEvent.On(servers).Where(one => one.MayPay.HasFlag(Prices.Reset) && !one.HasSecondFault).Select(one => one.Group);
+        var groups = EverydayEvent.On(servers).Where(one => one.MayPay.HasFlag(Prices.Reset) && !one.HasSecondFault)
+            .Select(one => one.Group);
         Assert.Equal(["a member stalls for 30 s or 5 min", "an agent is down for 2 min"], groups.Distinct());
     }
 

@@ -96,7 +96,7 @@ internal sealed class DiskChanges
         return isShared ? null : $"the file takes a disk from {vm} that may be local: first upgrade all members to version 0.8.0";
     }
 
-    /// <summary>Another VM may have written to a disk since this one had it, so what is left of it in the record no longer counts.</summary>
+    /// <summary>Another VM may have used a disk since this one had it, so what the record still says of it does not count.</summary>
     private VmStorageRecorded? WithoutGainedDisks(VmName vm)
     {
         var gained = After(vm).Except(Before(vm)).Except(_s.Vm(vm).Writes ?? DiskSet.Empty);

@@ -41,7 +41,8 @@ internal static class UnsentWritesRules
                     + $"or take that choice back with actorha vm start {vm} --use-copy-on {r.Source}";
             // The jobs to an outdated copy are noted with that copy.
             var isAboutToEnable = !s.IsObserving && Outdated(r).IsEmpty && s.Config.Hosts.Keys.All(host => s.Host(host).IsLiving);
-            if (isAboutToEnable && r.HeldJobs is [var job, ..]) return $"ActorHa has disabled the job {job} of {vm}: wait until it is enabled";
+            if (isAboutToEnable && r.HeldJobs is [var job, ..])
+                return $"ActorHa has disabled the job {job} of {vm}: wait until it is enabled";
         }
         return null;
     }

@@ -21,7 +21,8 @@ internal static class UnusedDisks
         foreach (var (vm, config) in next.Vms.Where(vm => s.Vm(vm.Key).Storage is null))
         {
             var disks = v.DisksOf(vm, config);
-            if (Of(s, disks) is { } unused && next.Hosts.ContainsKey(unused.Host)) yield return new VmStorageRecorded(vm, unused.Only(disks));
+            if (Of(s, disks) is { } unused && next.Hosts.ContainsKey(unused.Host))
+                yield return new VmStorageRecorded(vm, unused.Only(disks));
         }
         var stillUnused = s.UnusedDisks.Select(record => record.Only(record.Names().Except(used)));
         yield return new UnusedDisksRecorded([.. stillUnused.Where(record => !record.Names().IsEmpty)]);

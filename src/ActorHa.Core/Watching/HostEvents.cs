@@ -62,7 +62,9 @@ public sealed record AgentStarted(MemberName Member, AgentRun Run, string Versio
         // Only the previous process missed those heartbeats. Otherwise this one could never fence a host that it has not heard.
         foreach (var (host, h) in s.Hosts)
             if (h.Refuted.ContainsKey(Member)) next = next.With(host, o => o with { Refuted = o.Refuted.Remove(Member) });
-        return next.Hosts.ContainsKey(Member) ? next.With(Member, h => h with { Announced = null, Leaving = false, IsRebooting = false }) : next;
+        return next.Hosts.ContainsKey(Member)
+            ? next.With(Member, h => h with { Announced = null, Leaving = false, IsRebooting = false })
+            : next;
     }
 }
 

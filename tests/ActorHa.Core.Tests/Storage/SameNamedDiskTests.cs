@@ -84,6 +84,7 @@ public sealed class SameNamedDiskTests
         var c = Site().And(new VmStorageRecorded(Mail, anonymous));
         var file = FileWith(c, site => site.Vms.Remove(Mail));
         c.Commands(file).ThenRecords<ConfigurationApplied>();
-        c.And(new AgentStarted(W, AgentRun.Of(new Version("0.7.0"), "old"), "0.7.0")).Commands(file).ThenNothing("first upgrade all members");
+        c.And(new AgentStarted(W, AgentRun.Of(new Version("0.7.0"), "old"), "0.7.0"));
+        c.Commands(file).ThenNothing("first upgrade all members");
     }
 }

@@ -15,7 +15,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
     /// </summary>
     public const double Bound = 420;
 
-    /// <summary>A reference site also waits for slow boots, for an old host, and for up to ten minutes after failed steps of a replica.</summary>
+    /// <summary>A reference site also waits for slow boots, for an old host, and for ten minutes after a replica's failed steps.</summary>
     public const double BoundOfReferenceSites = 1200;
 
     private readonly HealedSite _site = new(world, plan);

@@ -64,7 +64,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>Seconds for which its storage keeps the image locks of a host that has lost its power: Ceph's 30, NFSv4's 90, or 0.</summary>
     public int Lease { get; init; }
 
-    /// <summary>Its hosts look at the disks and claim them, as every real agent does. Any special <see cref="Storage"/> implies it.</summary>
+    /// <summary>Its hosts look at the disks and claim them, as every real agent does. A <see cref="Storage"/> implies it.</summary>
     public bool HasStorageDrivers { get; init; }
 
     /// <summary>What is special about its storage.</summary>

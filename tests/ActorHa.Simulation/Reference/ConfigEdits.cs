@@ -45,7 +45,7 @@ internal static class ConfigEdits
         Apply(s, s.Config.Vms.Remove(oldName), released: s.OneIn(2) ? [oldName] : []);
         return () =>
         {
-            var isThere = s.Config.Vms.Any(other => other.Key == name || other.Key == oldName || other.Value.Definition == guest.Definition);
+            var isThere = s.Config.Vms.Any(vm => vm.Key == name || vm.Key == oldName || vm.Value.Definition == guest.Definition);
             if (!isThere) Apply(s, s.Config.Vms.Add(name, s.OneIn(2) ? guest : Edit(s, guest)));
         };
     }
@@ -88,7 +88,8 @@ internal static class ConfigEdits
     private static ClusterConfig Edit(Script s, ClusterConfig config)
     {
         var (policies, host) = (config.Policies, s.Pick([.. config.Hosts.Keys]));
-        if (s.OneIn(6)) return config with { Hosts = config.Hosts.SetItem(host, config.Hosts[host] with { MemoryMb = s.Pick(128, 256, 512) }) };
+        if (s.OneIn(6))
+            return config with { Hosts = config.Hosts.SetItem(host, config.Hosts[host] with { MemoryMb = s.Pick(128, 256, 512) }) };
         return config with
         {
             Policies = s.Dice.Next(7) switch
@@ -107,7 +108,8 @@ internal static class ConfigEdits
     /// <summary>Rules about guests that the file no longer has are taken out too, as the command line demands.</summary>
     private static void Apply(Script s, ImmutableSortedDictionary<VmName, VmConfig> guests, VmName[]? released = null)
     {
-        var config = s.Config with { Vms = guests.ToImmutableSortedDictionary(vm => vm.Key, vm => WithRelations(vm.Value, guests.ContainsKey)) };
+        var valid = guests.ToImmutableSortedDictionary(vm => vm.Key, vm => WithRelations(vm.Value, guests.ContainsKey));
+        var config = s.Config with { Vms = valid };
         s.Command(new ApplyConfig("text", $"edit{s.Dice.Next()}", config, s.World.Journal.State.ConfigNumber, Script.Operator)
         {
             Release = released ?? [],

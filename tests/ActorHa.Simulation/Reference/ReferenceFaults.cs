@@ -4,7 +4,7 @@ using ActorHa.World;
 
 namespace ActorHa.Simulation.Reference;
 
-/// <summary>The faults that only the search of the reference sites draws. They wait for the site to react, however long its timers are.</summary>
+/// <summary>The faults that only the search of the reference sites draws. They allow for those sites' longer timers.</summary>
 internal static class ReferenceFaults
 {
     /// <summary>The seconds within which a reference site starts a guest after a pulled cord, with some to spare.</summary>
@@ -104,7 +104,8 @@ internal static class ReferenceFaults
     /// <summary>People destroy a guest, and restore it with its hook.</summary>
     public static readonly FaultKind Destroyed = Kind("a guest is destroyed and restored", s =>
     {
-        if (s.World.Audit.Knowledge.HaveAllHostsWatched && s.World.Inventory.Destroy(s.Vm)) s.AtTheEnd(() => s.World.Inventory.Restore(s.Vm));
+        if (s.World.Audit.Knowledge.HaveAllHostsWatched && s.World.Inventory.Destroy(s.Vm))
+            s.AtTheEnd(() => s.World.Inventory.Restore(s.Vm));
     });
 
     /// <summary>A container's guest reboots.</summary>
@@ -131,7 +132,8 @@ internal static class ReferenceFaults
     ];
 
     /// <summary>The names of the faults that suit a site with replicas.</summary>
-    public static IEnumerable<string> OfReplicas => OfReplication.Concat([LongLoss, LongLoss, LongLoss, Recovery, Recovery]).Select(kind => kind.Name)
+    public static IEnumerable<string> OfReplicas => OfReplication.Concat([LongLoss, LongLoss, LongLoss, Recovery, Recovery])
+        .Select(kind => kind.Name)
         .Concat(["people disable a replication job", "a replicated VM is moved offline", "the source is lost in a task"]);
 
     /// <summary>The seconds that a fault needs for all its steps.</summary>

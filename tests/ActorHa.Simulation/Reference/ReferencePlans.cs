@@ -20,8 +20,8 @@ public static class ReferencePlans
 
     private static readonly string[] Agents =
     [
-        "agent crashes", "agent down", "agent starved", "mind stuck", "wall clock jumps", "agent stop announced", "agent restarted in order",
-        "hypervisor answers late to a new agent", "interfaces come and go", ReferenceFaults.Interruption.Name,
+        "agent crashes", "agent down", "agent starved", "mind stuck", "wall clock jumps", "agent stop announced",
+        "agent restarted in order", "hypervisor answers late to a new agent", "interfaces come and go", ReferenceFaults.Interruption.Name,
     ];
 
     private static readonly string[] Links =
@@ -32,8 +32,8 @@ public static class ReferencePlans
 
     private static readonly string[] Journal =
     [
-        "etcd member down", "leader lost", "disk slow", "all disks slow", "appends unknown", "reads stale", "watch confused", "watch silent",
-        "no majority", "etcd full", "etcd nearly full", ReferenceFaults.Recovery.Name,
+        "etcd member down", "leader lost", "disk slow", "all disks slow", "appends unknown", "reads stale", "watch confused",
+        "watch silent", "no majority", "etcd full", "etcd nearly full", ReferenceFaults.Recovery.Name,
     ];
 
     private static readonly string[] Devices =
@@ -61,7 +61,8 @@ public static class ReferencePlans
     /// <summary>Faults that nobody repairs before the end of a run.</summary>
     private static readonly string[] Damages = ["first fence level dead", "first fence level dead", "etcd member down", "QDevice dead"];
 
-    private static readonly Fate[] Fates = [Fate.Healed, Fate.Healed, Fate.Healed, Fate.Healed, Fate.Off, Fate.Isolated, Fate.Hung, Fate.Unplugged];
+    private static readonly Fate[] Fates =
+        [Fate.Healed, Fate.Healed, Fate.Healed, Fate.Healed, Fate.Off, Fate.Isolated, Fate.Hung, Fate.Unplugged];
 
     /// <summary>The plan of a seed, on the named site. Without a name, the seeds take the three sites in turn.</summary>
     /// <exception cref="ArgumentException">There is no such reference site.</exception>
@@ -147,7 +148,7 @@ public static class ReferencePlans
         ];
     }
 
-    /// <summary>The faults follow each other at once, or after the site has had the time to react. Also returns the second of the repair.</summary>
+    /// <summary>The faults follow each other at once, or after the site has reacted. Also returns the second of the repair.</summary>
     private static (ImmutableArray<Fault> Faults, double End) DrawFaults(
         ReferenceSite site, List<string> kinds, int count, double from, Random dice)
     {

@@ -87,7 +87,8 @@ public sealed class ReferenceStory : IStoryCommands
     {
         var hasLostHost = line.Count > 2;
         var core = hasLostHost ? world.OtherHost(line.MemberAt(3), salt: 0).Number : 0;
-        var plan = new Plan(_seed, Variant.Plain, Safety: 0, core, hasLostHost ? line.OneOf<Fate>(4) : Fate.Healed, []) { Reference = _site };
+        var fate = hasLostHost ? line.OneOf<Fate>(4) : Fate.Healed;
+        var plan = new Plan(_seed, Variant.Plain, Safety: 0, core, fate, []) { Reference = _site };
         _liveness = new(world, plan);
         Run.Repair(world, plan, _liveness, _openFaults);
     }

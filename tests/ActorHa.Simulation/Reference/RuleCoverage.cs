@@ -3,7 +3,7 @@ using ActorHa.World;
 
 namespace ActorHa.Simulation.Reference;
 
-/// <summary>Notes which of the decider's rules have decided an entry. An entry's own name does not say that, because rules share names.</summary>
+/// <summary>Notes which of the decider's rules have decided an entry. An entry does not say that, because rules share names.</summary>
 internal sealed class RuleCoverage
 {
     /// <summary>All rules, except those that only raise alarms.</summary>

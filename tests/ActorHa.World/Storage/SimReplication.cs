@@ -87,9 +87,10 @@ public sealed class SimReplication
         MoveHome(to);
     }
 
-    /// <summary>The guest gets a disk that no other host has until the next run. Its second disk stands for that.</summary>
+    /// <summary>Just after a run, the guest gets a disk that no other host has yet. Its second disk stands for that.</summary>
     public void AddDisk()
     {
+        foreach (var job in Jobs) job.Due = _world.Time.Now + Zfs.Interval;
         // Other copies with writes of their own stay as they are.
         var current = PoolOf(Home).Disks[1];
         foreach (var pool in Jobs.Select(job => PoolOf(job.Target)))
