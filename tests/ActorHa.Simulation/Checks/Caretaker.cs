@@ -138,7 +138,8 @@ internal sealed class Caretaker(WorldModel world, Plan plan, HealedSite site)
     /// <summary>The person looks at the disks of the hosts that are up.</summary>
     private void ChooseTheNewestDisks(VmName vm)
     {
-        var newest = Array.Find(site.Healed, host => DiskContents.AreNewestOn(world, vm, host)) ?? site.Core;
+        var hosts = site.Healed.Where(host => HostCapacity.Listed(world.Journal.State, vm).Contains(host.Name));
+        var newest = hosts.OrderByDescending(host => DiskContents.AreNewestOn(world, vm, host)).FirstOrDefault() ?? site.Core;
         site.Admin.Command(new WantVm(vm, false, Operator));
         world.Time.After(TimeSpan.FromSeconds(3), () => site.Admin.Command(new UseCopy(vm, newest.Name, Operator)));
     }

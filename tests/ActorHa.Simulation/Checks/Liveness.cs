@@ -21,6 +21,9 @@ public sealed class Liveness(WorldModel world, Plan plan)
     private readonly HealedSite _site = new(world, plan);
     private readonly Dictionary<SimMember, BootId> _boots = [];
 
+    /// <summary>The guests that waited for a good reason when all was well. If that reason ends, their start takes a moment.</summary>
+    private HashSet<VmName> _waiting = [];
+
     /// <summary>Seconds until all was well; null = not reached.</summary>
     public double? Took { get; private set; }
 
@@ -49,6 +52,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             Took = (world.Time.Now - began).TotalSeconds;
             // It must also stay so. After a disturbance it must recover once more, within the same bound.
             var before = Disturbances();
+            _waiting = [.. world.Journal.State.Config.Vms.Keys.Where(vm => !world.Journal.State.IsOwned(vm))];
             world.Run(3);
             seconds += 3;
             if (Missing(stays: true) is not { } lost) return;
@@ -164,7 +168,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
         foreach (var (vm, config) in s.Config.Vms)
         {
             var v = s.Vm(vm);
-            if (stays && !v.Wanted) continue;
+            if (stays && (!v.Wanted || _waiting.Contains(vm))) continue;
             // Nothing can end the task of a guest without failover while its host is lost, and that host is not fenced for it.
             var awaitsItsHost = !config.Failover && s.IsOwned(vm) && !running.Any(m => m.Name == v.Owner!.Host);
             if (s.OperationOf(vm) is { } operation && !stays && !awaitsItsHost) return $"{vm} is in {operation}";

@@ -177,7 +177,11 @@ internal static class ReferenceFaults
         }
 
         last.Machine.PowerOn();
-        s.After(3 + s.UpTo(10), () => s.World.Recovery.Recover(last, copyEndsAt: (int)last.SeenIn(s.World.Journal.Line)));
+        s.After(3 + s.UpTo(10), () =>
+        {
+            var seen = (int)last.SeenIn(s.World.Journal.Line);
+            if (seen > 0) s.World.Recovery.Recover(last, copyEndsAt: seen);
+        });
         if (s.OneIn(2)) s.After(15, () => TryThings(s, left: 4));
         s.AtTheEnd(() =>
         {

@@ -126,7 +126,10 @@ public static class ReferencePlans
         string[][] groups = [HostFailures, Agents, Links, Journal, Devices, Guests, Procedures, commands, commands, Edits, Edits, own, own];
         groups = [.. groups.Where(group => group.Length > 0)];
         var drawn = Enumerable.Range(0, count).Select(_ => groups[dice.Next(groups.Length)]).Prepend(HostFailures);
-        return [.. drawn.Select(group => group[dice.Next(group.Length)])];
+        List<string> kinds = [.. drawn.Select(group => group[dice.Next(group.Length)])];
+        // docs/recover.md states this limit: a late command of a lost member can cut the recovered host.
+        if (kinds.Contains(ReferenceFaults.Recovery.Name)) kinds.RemoveAll(kind => kind == "SETs late");
+        return kinds;
     }
 
     /// <summary>The kinds that need a part which only some sites have.</summary>

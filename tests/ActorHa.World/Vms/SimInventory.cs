@@ -13,6 +13,7 @@ public sealed class SimInventory(WorldModel world)
     private readonly HashSet<VmName> _destroyed = [];
     private readonly HashSet<(MemberName Host, int Life, string Guest)> _lookedAt = [];
     private readonly Dictionary<VmName, long> _sizes = [];
+    private readonly Dictionary<SimGuest, VmName> _formerNames = [];
     private int _created;
 
     /// <summary>All unmanaged guests, running or not.</summary>
@@ -75,17 +76,29 @@ public sealed class SimInventory(WorldModel world)
     }
 
     /// <summary>
-    /// A hypervisor knows a guest by its definition. So a released guest that is added under another name is that VM's process.
+    /// A hypervisor knows a guest by its definition. So a released guest that is added under another name is that VM's process. If that
+    /// VM goes again before it was adopted, the guest is what it was.
     /// </summary>
     internal void FollowRenames(ClusterState before, ClusterState after)
     {
-        foreach (var (vm, config) in after.Config.Vms.Where(vm => vm.Value.HasOtherStarters && !before.Config.Vms.ContainsKey(vm.Key)))
-            foreach (var processes in world.Hosts.Select(host => host.Machine.Processes))
+        var added = after.Config.Vms.Where(vm => vm.Value.HasOtherStarters && !before.Config.Vms.ContainsKey(vm.Key)).ToList();
+        foreach (var processes in world.Hosts.Select(host => host.Machine.Processes))
+            for (var at = 0; at < processes.Count; at++)
             {
-                var disks = world.Storage.DisksOf(config.Definition);
-                var at = processes.FindIndex(old => !after.Vms.ContainsKey(old.Vm) && !disks.IsEmpty && disks.Equals(old.Guest.Disks));
-                if (at >= 0 && processes[at].Guest.Driver == config.Driver) processes[at] = processes[at] with { Vm = vm };
+                var (name, guest) = (processes[at].Vm, processes[at].Guest);
+                if (after.Vms.ContainsKey(name)) continue;
+                if (_formerNames.Remove(guest, out var former) && before.Vm(name).Epoch == Epoch.None) name = former;
+                processes[at] = processes[at] with { Vm = name };
+                if (added.Find(vm => IsDefinedBy(guest, vm.Value)) is not (var newName, not null)) continue;
+                if (processes.Exists(other => other.Vm == newName)) continue;
+                _formerNames[guest] = name;
+                processes[at] = processes[at] with { Vm = newName };
             }
+
+        bool IsDefinedBy(SimGuest guest, VmConfig config) =>
+            guest.Driver == config.Driver
+            && guest.Disks is { IsEmpty: false } disks
+            && disks.Equals(world.Storage.DisksOf(config.Definition));
     }
 
     /// <summary>A host has lost its power.</summary>
