@@ -43,7 +43,7 @@ public sealed class UnsettledRemovalTests
     {
         var c = SiteOf("libvirt", (Mail, "@base")).As(A).And(new VmReleased(Mail, E(1), false));
         c.After(Removal(c)).And(new VmLeftUnsettled(Mail, "a block copy is running"));
-        c.After(new ApplyConfig("text", "again", Site.Config(Defined("libvirt", (Mail, "@base"))), null, "ann"));
+        c.After(new ApplyConfig("text", "again", World.Site.Config(Defined("libvirt", (Mail, "@base"))), null, "ann"));
         Assert.Equal("a block copy is running", c.State.Vm(Mail).Unsettled);
     }
 }

@@ -169,8 +169,9 @@ public sealed class Liveness(WorldModel world, Plan plan)
         {
             var v = s.Vm(vm);
             if (stays && (!v.Wanted || _waiting.Contains(vm))) continue;
-            // Nothing can end the task of a guest without failover while its host is lost, and that host is not fenced for it.
-            var awaitsItsHost = !config.Failover && s.IsOwned(vm) && !running.Any(m => m.Name == v.Owner!.Host);
+            // A lost host is not fenced for a guest that could run nowhere else, so nothing can end that guest's task.
+            var hasLostItsHost = s.IsOwned(vm) && !running.Any(m => m.Name == v.Owner!.Host);
+            var awaitsItsHost = hasLostItsHost && (!config.Failover || v.Pin is not null);
             if (s.OperationOf(vm) is { } operation && !stays && !awaitsItsHost) return $"{vm} is in {operation}";
             if (v.Active && v.MoveTo is null && running.Any(m => s.Owns(m.Name, vm) && m.Machine.Processes.Exists(p => IsIts(p, vm, v)))) continue;
             if (world.Audit.Exempt(Exemption.DataOnLostHost, _site.Lost.Length > 0 && !_site.HasUsableCopy(_site.Core, vm))) continue;
@@ -182,7 +183,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             var mayUseAReplica = v.Replication is not null && config.Failover && config.MayRunOn(_site.Core.Name);
             if (mayUseAReplica && allowed.Count == 0) return $"{vm} waits for its data";
             // Not marked for failover: it waits for its home, or for the host that took it when a restored journal was told where it runs.
-            if (awaitsItsHost || (!config.Failover && allowed.Count == 0)) continue;
+            if (!config.Failover && (allowed.Count == 0 || hasLostItsHost)) continue;
             // A strict rule is a reason to wait, if it is recorded.
             allowed.RemoveAll(h => !StrictRules.Allow(s, [vm], h));
             // Where not all fit, the rest waits, by name and reason: for memory, of which there is none indeed, or for a host that comes back.

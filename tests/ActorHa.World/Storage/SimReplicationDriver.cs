@@ -53,12 +53,12 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
             }
 
             replication.Hold(host);
-            replication.Stepped(host, "roll back");
+            replication.Stepped(host, "roll-back");
             Then(Moment, () =>
             {
                 if (IsOver()) return;
                 replication.MoveHome(host);
-                replication.Stepped(host, "move configuration");
+                replication.Stepped(host, "move-configuration");
                 Then(Moment, () => answer(ReplicationAnswer.Done with { Snapshot = _pool.Common }));
             });
         });
