@@ -80,6 +80,8 @@ internal sealed class TwoHosts
     private async Task<View> LookAsync(ScriptedHost host)
     {
         var view = ViewOf(host) with { Storage = ImmutableSortedDictionary<VmName, DiskFacts>.Empty.Add(Mail, await FactsAsync(host)) };
+        if (_state.Owns(view.Self, Mail))
+            view = view with { Vms = view.Vms.Add(Mail, new(VmCondition.Running, new(1), Order: 0, Pid: 7, "", Since: default)) };
         for (var entries = 0; ClusterDecider.Decide(_state, view).Next is { } next; entries++)
         {
             Assert.True(entries < 20, $"the rules do not come to an end: {next.Because}");
