@@ -59,6 +59,8 @@ internal static class DiskFactRules
 
     private static IEnumerable<(string Sentence, Event Event)> Report(ClusterState s, MemberName self, VmName vm, DiskFacts facts)
     {
+        // The report of a boot that is recorded as fenced does not count, so it would be written again and again.
+        if (!s.Host(self).IsLiving) yield break;
         var report = CopyReport.From(s, vm, self, facts);
         if (report.IsLike(CopyReport.Of(s, vm, self))) yield break;
         var isAComparison = !(report with { Unrecorded = [] }).IsEmpty;

@@ -59,6 +59,15 @@ public sealed class SameNamedDiskTests
         Claims(Site().And(OtherHostReports(isThere: true, "LVM-1"), Asks(B, A), Fenced(B))).ThenRecords<VmStorageRecorded>();
 
     [Fact]
+    public void A_host_that_runs_although_it_is_recorded_as_fenced_reports_no_disks()
+    {
+        var c = Site();
+        var view = c.View with { Storage = c.View.Storage.SetItem(Mail, Volume) };
+        Assert.IsType<VmCopiesReported>(Assert.Single(DiskFactRules.RecordChanges(c.State, view, new())!.Events));
+        Assert.Null(DiskFactRules.RecordChanges(c.And(Asks(A, B), Fenced(A)).State, view, new()));
+    }
+
+    [Fact]
     public void The_record_that_0_7_0_kept_of_an_unused_disk_goes_to_its_next_vm()
     {
         var c = SiteOf("libvirt", (Mail, "@other")).As(A).And(new UnusedDisksRecorded([OnTheOtherHost]));

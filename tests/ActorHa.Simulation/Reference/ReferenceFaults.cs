@@ -128,7 +128,7 @@ internal static class ReferenceFaults
     public static ImmutableArray<FaultKind> All =>
     [
         GuestCommand, Impatience, Interruption, LongLoss, Recovery, CutOff, Drill, LostStorage, SlowEvacuation, OtherWatchdog, Destroyed,
-        RebootInside, .. OfReplication,
+        RebootInside, .. OfReplication, .. Coincidences.All,
     ];
 
     /// <summary>The names of the faults that suit a site with replicas.</summary>

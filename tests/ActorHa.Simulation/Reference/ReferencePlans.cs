@@ -79,11 +79,12 @@ public static class ReferencePlans
         var (faults, end) = DrawFaults(site, kinds, count: isLong ? 40 : 4 + dice.Next(9), past.Seconds, dice);
         // Some rules wait for minutes, or for a whole fence-window.
         if (isLong && dice.Next(5) == 0) end += TimeSpan.FromMinutes(65).TotalSeconds;
-        var fate = kinds.Exists(NeedsAllMembers) ? Fate.Healed : Fates[dice.Next(Fates.Length)];
+        var needsAllMembers = kinds.Concat(past.Faults.Select(fault => fault.Kind)).Any(NeedsAllMembers);
+        var fate = needsAllMembers ? Fate.Healed : Fates[dice.Next(Fates.Length)];
         return new(seed, Variant.Plain, end, dice.Next(2), fate, [.. past.Faults, .. faults]) { Reference = site };
     }
 
-    /// <summary>A site's past: changed settings, an impatient operator, and a part that has failed for good.</summary>
+    /// <summary>A site's past: changed settings, an impatient operator, a part that has failed for good, and a coincidence.</summary>
     private static (List<Fault> Faults, double Seconds) DrawPast(ReferenceSite site, Random dice)
     {
         var faults = new List<Fault>();
@@ -96,14 +97,21 @@ public static class ReferencePlans
         if (site.Definition.HasReplicas && dice.Next(3) == 0)
             Add(ReferenceFaults.OfReplication[dice.Next(ReferenceFaults.OfReplication.Length)].Name);
         // A watchdog's terms change a minute after the cable has failed.
-        return (faults, faults.Count + (hasLostCable && dice.Next(2) == 0 ? 65 : 0));
+        double seconds = faults.Count + (hasLostCable && dice.Next(2) == 0 ? 65 : 0);
+        if (dice.Next(20) > 0) return (faults, seconds);
+
+        var coincidences = Coincidences.For(site);
+        var coincidence = coincidences[dice.Next(coincidences.Length)];
+        var length = Coincidences.SecondsFor(coincidence);
+        faults.Add(new(seconds, coincidence, dice.Next(2), length, dice.Next(1 << 20)));
+        return (faults, seconds + length);
 
         void Add(string kind) => faults.Add(new(At: faults.Count, kind, dice.Next(2), For: 100_000, dice.Next(1 << 20)));
     }
 
     /// <summary>Observe mode ends, and lost members are replaced, only with all members there.</summary>
     private static bool NeedsAllMembers(string kind) =>
-        kind is "unprotect" or "command Unprotect" || kind == ReferenceFaults.Recovery.Name;
+        kind is "unprotect" or "command Unprotect" || kind == ReferenceFaults.Recovery.Name || Coincidences.NeedsAllMembers(kind);
 
     private static IEnumerable<string> DrawOptions(EverydaySite site, bool isLong, Random dice)
     {
