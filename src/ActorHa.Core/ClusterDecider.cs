@@ -13,7 +13,7 @@ public static class ClusterDecider
     // if it reports there what it holds back.
     internal static readonly ImmutableArray<(Rule Rule, Modes Modes)> Rules =
     [
-        // 1. What this member is and has. The later groups decide by these facts. A host describes its machine before it is admitted, and
+        // What this member is and has. The later groups decide by these facts. A host describes its machine before it is admitted, and
         // lists its guests before any report or search, which vouches for that list.
         (DiskFactRules.RecordArrivals, Modes.Protected),
         (MemberRules.Join, Modes.All),
@@ -25,7 +25,7 @@ public static class ClusterDecider
         (ObserveRules.ReportAfterRestore, Modes.Observing),
         (ObserveRules.RecordReturn, Modes.Observing),
 
-        // 2. How an open fence ends. A sign of life, a false "off" and the power that was found are recorded before any proof. A failed
+        // How an open fence ends. A sign of life, a false "off" and the power that was found are recorded before any proof. A failed
         // drill ends before EndAttempt would go on to the next level.
         (FenceRules.WithdrawOwn, Modes.Protected),
         (FenceRules.WithdrawSeen, Modes.Protected),
@@ -39,8 +39,8 @@ public static class ClusterDecider
         (WatchdogRules.ProveReset, Modes.Protected),
         (UnneededFences.End, Modes.Protected),
 
-        // 3. Admission and new power-offs. These follow group 2, so a request that can be withdrawn gets no power-off. An open request goes
-        // on before another is made.
+        // Admission and new power-offs. These follow the rules that end a fence, so a request that can be withdrawn gets no power-off.
+        // An open request goes on before another is made.
         (MemberRules.Admit, Modes.All),
         (MemberRules.RecordNotJoined, Modes.Protected),
         (TrialRules.Step, Modes.Observing),
@@ -50,7 +50,7 @@ public static class ClusterDecider
         (FenceRules.RecordStall, Modes.Normal),
         (FenceRules.Request, Modes.Normal | Modes.Maintenance),
 
-        // 4. Power-on, drills and arming. A drill is invalidated before the arming, and a watchdog is armed before any VM starts.
+        // Power-on, drills and arming. A drill is invalidated before the arming, and a watchdog is armed before any VM starts.
         (FailedDrills.RestorePower, Modes.Protected),
         (PowerRules.EndPowerOn, Modes.Protected),
         (PowerRules.OrderPowerOn, Modes.Protected),
@@ -60,14 +60,14 @@ public static class ClusterDecider
         (ArmingRules.Arm, Modes.All),
         (WatchdogArming.Arm, Modes.Protected),
 
-        // 5. Observe mode, which records what the hosts do, and starts and stops nothing.
+        // Observe mode, which records what the hosts do, and starts and stops nothing.
         (ObserveRules.Disarm, Modes.Observing),
         (ObserveRules.RecordGivenBack, Modes.Observing),
         (DiskRules.RecordChanges, Modes.Observing),
         (ObserveRules.RecordVms, Modes.Observing),
         (ObserveRules.RecordSilence, Modes.Observing),
 
-        // 6. What has happened to the VMs. Tasks, migrations and adoptions come before StopStray, which would kill their processes. Changed
+        // What has happened to the VMs. Tasks, migrations and adoptions come before StopStray, which would kill their processes. Changed
         // disks and a VM's departure are recorded before the end of its process, so that no restart uses old facts.
         (OperationRules.Begin, Modes.Normal | Modes.Stopped),
         (MigrationRules.RecordIncoming, Modes.Normal | Modes.Stopped),
@@ -85,7 +85,7 @@ public static class ClusterDecider
         (ReplicaReports.RecordChanges, Modes.All),
         (DiskRules.Pin, Modes.Protected),
 
-        // 7. Moves, stops and starts. A VM's identity and definition are recorded before a host takes or starts it.
+        // Moves, stops and starts. A VM's identity and definition are recorded before a host takes or starts it.
         (GroupMoves.ContinueOrEnd, Modes.Normal),
         (MoveRules.Begin, Modes.Normal),
         (MoveRules.ConfirmRestart, Modes.Normal),
@@ -105,7 +105,7 @@ public static class ClusterDecider
         (StartOrderRules.RecordTimeoutOrEnd, Modes.Normal | Modes.Maintenance),
         (DiskFactRules.RecordChanges, Modes.All),
 
-        // 8. Policies that move or restart running VMs. These follow group 7, so that they never delay the start of a VM that is down.
+        // Policies that move or restart running VMs. These follow the starts, so that they never delay the start of a VM that is down.
         (LinkRules.Reconnect, Modes.All),
         (LinkRules.NoteProgress, Modes.Normal),
         (LinkRules.Isolate, Modes.Normal),
@@ -116,7 +116,7 @@ public static class ClusterDecider
         (FailbackRules.ResetAttempts, Modes.Protected),
         (FailbackRules.MoveBack, Modes.Normal | Modes.Maintenance),
 
-        // 9. Expiries, warnings and the checkpoint. Every other entry comes before the checkpoint.
+        // Expiries, warnings and the checkpoint. Every other entry comes before the checkpoint.
         (PowerRules.DropPowerOn, Modes.Protected),
         (MemberRules.EndMaintenance, Modes.Maintenance | Modes.Stopped),
         (ClusterStopRules.End, Modes.Stopped | Modes.Maintenance),
@@ -156,28 +156,50 @@ public static class ClusterDecider
     /// <summary>The same with other rules.</summary>
     internal static Findings Decide(ClusterState s, View v, ImmutableArray<(Rule Rule, Modes Modes)> rules)
     {
+        if (WhyNotDecide(s, v) is { } alarm) return new(null, [alarm]);
+
         var no = new Refusals();
-        if (s.ConfigNumber == 0)
-            return new(
-                null,
-                [new(v.Self.Value, "no configuration has been applied yet: run actorha config apply FILE", AlarmKind.NoConfiguration)]);
-        if (!v.Quorate) return new(null, [LostMajority.Alarm(s, v)]);
-        if (Membership.WhyNoMember(s, v) is { } stranger) return new(null, [stranger]);
-        if (MemberRules.OtherMachine(s, v) is { } other) return new(null, [new(v.Self.Value, other, AlarmKind.TwoOfOneName)]);
         var mode = ModeOf(s);
         foreach (var (rule, modes) in rules)
         {
-            if ((modes & mode) != mode || rule(s, v, no) is not { Acts: true } decision) continue;
+            if ((modes & mode) != mode) continue;
+            if (rule(s, v, no) is not { Acts: true } decision) continue;
+
             // A decision that cannot be recorded does not block the later rules.
-            if (decision.Events.Select(e => Readers.WhyNot(s, e)).FirstOrDefault(why => why is not null) is { } unread)
-                no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {unread}");
-            else if (LowSpacePolicy.WhyNot(v, decision.Events) is { } full) no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {full}");
-            else if (JournalCodec.WhyTooLarge(decision.Events) is { } large)
-                no.Alarm(AlarmKind.EntryTooLarge, v.Self.Value, $"rule \"{decision.Rule}\" makes {large}");
-            else if (Signatures.WhyNot(s, v, decision.Events) is not { } unsigned) return new(decision, no.All);
-            // A witness leaves it to the hosts, which have the same rule.
-            else if (v.IsHost) return new(null, [new(v.Self.Value, unsigned, AlarmKind.NotSigned)]);
+            if (WhyUnrecordable(s, v, decision) is { } wait)
+            {
+                no.Add(wait);
+                continue;
+            }
+
+            var unsigned = Signatures.WhyNot(s, v, decision.Events);
+            if (unsigned is null) return new(decision, no.All);
+
+            // A witness goes on to the next rule. It leaves this decision to the hosts, which have the same rule.
+            if (v.IsHost) return new(null, [new(v.Self.Value, unsigned, AlarmKind.NotSigned)]);
         }
         return new(null, no.All);
+    }
+
+    /// <summary>Why this member evaluates no rule at all; null = it does.</summary>
+    private static Refusal? WhyNotDecide(ClusterState s, View v)
+    {
+        if (s.ConfigNumber == 0)
+            return new(v.Self.Value, "no configuration has been applied yet: run actorha config apply FILE", AlarmKind.NoConfiguration);
+        if (!v.Quorate) return LostMajority.Alarm(s, v);
+        if (Membership.WhyNoMember(s, v) is { } stranger) return stranger;
+        if (MemberRules.OtherMachine(s, v) is { } other) return new(v.Self.Value, other, AlarmKind.TwoOfOneName);
+        return null;
+    }
+
+    /// <summary>Why a decision cannot be an entry now: an older member could not read it, or the journal has no room for it.</summary>
+    private static Refusal? WhyUnrecordable(ClusterState s, View v, Decision decision)
+    {
+        var unread = decision.Events.Select(e => Readers.WhyNot(s, e)).FirstOrDefault(why => why is not null);
+        var wait = unread ?? LowSpacePolicy.WhyNot(v, decision.Events);
+        if (wait is not null) return new(v.Self.Value, $"rule \"{decision.Rule}\" waits: {wait}");
+        if (JournalCodec.WhyTooLarge(decision.Events) is { } large)
+            return new(v.Self.Value, $"rule \"{decision.Rule}\" makes {large}", AlarmKind.EntryTooLarge);
+        return null;
     }
 }

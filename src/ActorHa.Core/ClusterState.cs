@@ -12,7 +12,7 @@ public sealed record ClusterState
     /// <summary>Before the first entry.</summary>
     public static readonly ClusterState Empty = new();
 
-    private Beside _beside;
+    private DerivedCache _derived;
 
     /// <summary>Index of the newest entry that was applied.</summary>
     public long Index { get; init; }
@@ -119,7 +119,7 @@ public sealed record ClusterState
     public bool IsObserving => Observation is not null;
 
     /// <summary>Cached values that are derived from this state.</summary>
-    internal Derived Derived => _beside.Of(this);
+    internal Derived Derived => _derived.Of(this);
 
     /// <summary>All hosts as a span, for code that iterates over them on every run of the rules.</summary>
     public ReadOnlySpan<KeyValuePair<MemberName, HostState>> EachHost() => Derived.Hosts;

@@ -208,7 +208,7 @@ internal sealed class Derived(ClusterState state)
 }
 
 /// <summary>Holds a state's <see cref="Derived"/> without affecting the state's equality.</summary>
-internal struct Beside : IEquatable<Beside>
+internal struct DerivedCache : IEquatable<DerivedCache>
 {
     private Derived? _derived;
 
@@ -218,10 +218,10 @@ internal struct Beside : IEquatable<Beside>
     public Derived Of(ClusterState s) => _derived is { } d && ReferenceEquals(d.State, s) ? d : _derived = new Derived(s);
 
     /// <inheritdoc/>
-    public readonly bool Equals(Beside other) => true;
+    public readonly bool Equals(DerivedCache other) => true;
 
     /// <inheritdoc/>
-    public override readonly bool Equals(object? obj) => obj is Beside;
+    public override readonly bool Equals(object? obj) => obj is DerivedCache;
 
     /// <inheritdoc/>
     public override readonly int GetHashCode() => 0;

@@ -151,7 +151,7 @@ public static class Invariants
         if (isByWatchdog && host.Watchdog?.Incarnation != fenced.Incarnation)
             return $"I2: {fenced.Host} is proven off by a watchdog that was not armed";
 
-        var needsTwo = fenced.Proof is { Method: not Proof.Person } && WatchdogRules.NeedsTwo(s, fenced.Host);
+        var needsTwo = fenced.Proof is { Method: not Proof.Person } && WatchdogRules.NeedsTwoProofs(s, fenced.Host);
         var hasTwo = host is { Request.Half: not null, Watchdog: not null };
         if (needsTwo && !hasTwo) return $"I2: {fenced.Host} is proven off by one proof, two are required";
 

@@ -62,7 +62,7 @@ internal static class FenceRules
 
             var hasResponded = peer.Verdict == Verdict.AgentSilent && peer.AnsweredAt >= asked;
             if (!hasResponded) continue;
-            if (!LostHosts.IsGone(s, v, h, peer) || CannotSay(s, v, h, r))
+            if (!LostHosts.IsGone(s, v, h, peer) || WasListeningTooBriefly(s, v, h, r))
                 return Decision.Record(
                     "withdraw-seen",
                     $"{host} responds to {v.Self}, only its agent is down: request {r.Number} of {r.Asker} is withdrawn",
@@ -76,7 +76,7 @@ internal static class FenceRules
     /// A member that recently heard nobody cannot know how long an agent has been down. It withdraws the request once, so that the
     /// requester checks again, but not a second time.
     /// </summary>
-    private static bool CannotSay(ClusterState s, View v, HostState h, FenceRequest r)
+    private static bool WasListeningTooBriefly(ClusterState s, View v, HostState h, FenceRequest r)
     {
         var grace = s.Config.Timers.AgentGrace;
         if (r.Asker == v.Self || v.HasHeardFor(grace, v.Now)) return false;
@@ -128,7 +128,7 @@ internal static class FenceRules
                 continue;
             }
             var proof = PowerCutRules.WithFinding(s, host, read, report);
-            if (WatchdogRules.NeedsTwo(s, host))
+            if (WatchdogRules.NeedsTwoProofs(s, host))
             {
                 if (WatchdogRules.Half(host, r, report, proof) is { } half) return half;
                 continue;
@@ -152,7 +152,7 @@ internal static class FenceRules
         foreach (var (host, h) in Others(s, v))
         {
             if (h.Request?.Reported is not { Method: Proof.Device } proof) continue;
-            if (WatchdogRules.NeedsTwo(s, host)) continue;
+            if (WatchdogRules.NeedsTwoProofs(s, host)) continue;
             var peer = v.Peer(host);
             var agrees = peer is { Verdict: Verdict.Silent or Verdict.PoweredOff, Power: not Power.On };
             if (agrees && !v.IsLate(s.Config.Timers)) return Proven(s, v, host, proof, []).On(peer.Evidence);

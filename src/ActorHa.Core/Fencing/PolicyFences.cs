@@ -37,7 +37,9 @@ internal static class PolicyFences
 
     /// <summary>Without its second proof, a fence would end the host's guests and bring none back.</summary>
     private static string? WhyNoSecondProof(ClusterState s, MemberName host) =>
-        WatchdogRules.NeedsTwo(s, host) && WatchdogProtection.WhyNot(s, host) is { } why ? $"two proofs are required, and {why}" : null;
+        WatchdogRules.NeedsTwoProofs(s, host) && WatchdogProtection.WhyNot(s, host) is { } why
+            ? $"two proofs are required, and {why}"
+            : null;
 
     /// <summary>Without a majority, the proof could not be recorded, and the host would stay off with its guests.</summary>
     private static string? WhyItCostsTheMajority(ClusterState s, View v, MemberName host) =>
@@ -49,7 +51,7 @@ internal static class PolicyFences
     private static bool IsFencedByWatchdog(ClusterState s, MemberName host)
     {
         if (Arming.WhyNot(s, host).Length == 0) return false;
-        if (s.Host(host).Watchdog is null || WatchdogRules.NeedsTwo(s, host)) return false;
+        if (s.Host(host).Watchdog is null || WatchdogRules.NeedsTwoProofs(s, host)) return false;
         return WatchdogProtection.WhyNoProof(s, host) is null;
     }
 }

@@ -88,7 +88,7 @@ public static class Forecast
     internal static ImmutableArray<VmForecast> Outcomes(
         ClusterState s, View v, MemberName host, IReadOnlySet<MemberName> usable, ForecastFacts facts, TimeSpan? wait)
     {
-        var readsOff = wait is null || WatchdogRules.NeedsTwo(s, host);
+        var readsOff = wait is null || WatchdogRules.NeedsTwoProofs(s, host);
         return new PlacementTrial(Fenced(s, v, host, facts, wait), v, usable, facts) { ReadsOff = readsOff }.Play(VmsOf(s, host));
     }
 
@@ -112,7 +112,7 @@ public static class Forecast
         ClusterState s, View v, MemberName host, ForecastFacts facts, bool isObserving)
     {
         var fault = FenceReadiness.WhyNot(s, v, host, facts.FenceFault(host));
-        var needsBoth = WatchdogRules.NeedsTwo(s, host);
+        var needsBoth = WatchdogRules.NeedsTwoProofs(s, host);
         var needsWatchdog = needsBoth || fault is not null;
         var hasWatchdog = s.Config.Hosts[host].Watchdog is not null;
         if (needsWatchdog && hasWatchdog && WatchdogProtection.WhyNoProof(s, host) is { } noProof)

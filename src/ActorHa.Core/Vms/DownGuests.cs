@@ -81,7 +81,7 @@ public static class DownGuests
         if (!isUnproven) return LostHostOutlook.AwaitsFence;
         var isWatchdogEnough = s.Host(host).Watchdog is not null
             && WatchdogProtection.WhyNoProof(s, host) is null
-            && !WatchdogRules.NeedsTwo(s, host);
+            && !WatchdogRules.NeedsTwoProofs(s, host);
         if (isWatchdogEnough) return LostHostOutlook.AwaitsWatchdog;
         return HasEachLevelHadItsTime(s, v, host) ? LostHostOutlook.NeedsConfirmation : LostHostOutlook.AwaitsFence;
     }

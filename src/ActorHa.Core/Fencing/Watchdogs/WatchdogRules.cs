@@ -14,7 +14,7 @@ internal static class WatchdogRules
         if (!v.IsHost) return null;
         foreach (var (host, _) in s.Derived.Others(v.Self))
         {
-            var two = NeedsTwo(s, host);
+            var two = NeedsTwoProofs(s, host);
             if (s.Host(host).Request is not { } r || (!two && s.Config.Hosts[host].Watchdog is null && s.Host(host).Watchdog is null))
                 continue;
             if (WhyNotExpired(s, v, host, r) is { } why) { no.Add(why); continue; }
@@ -50,7 +50,7 @@ internal static class WatchdogRules
     }
 
     /// <summary>Whether two proofs are required. The policy applies only to a host that owns VMs.</summary>
-    public static bool NeedsTwo(ClusterState s, MemberName host) =>
+    public static bool NeedsTwoProofs(ClusterState s, MemberName host) =>
         s.Config.Policies.RequireTwoProofs && s.Vms.Values.Any(vm => vm.Owner?.Host == host);
 
     /// <summary>Records the device's proof as the first of two.</summary>
@@ -72,7 +72,7 @@ internal static class WatchdogRules
         Refusal Waits(string because) => new(host.Value, because);
         if (s.Host(host).Watchdog is not { } promise || promise.Incarnation != r.Incarnation)
         {
-            var forWhom = NeedsTwo(s, host)
+            var forWhom = NeedsTwoProofs(s, host)
                 ? $"; without that second proof its VMs wait for an operator (actorha fence confirm {host})"
                 : "";
             return Alarm(AlarmKind.Watchdog, $"{host} cannot be fenced by its watchdog: it was not armed{forWhom}");
