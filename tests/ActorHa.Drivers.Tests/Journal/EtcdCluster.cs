@@ -96,8 +96,10 @@ internal sealed class EtcdCluster : IAsyncDisposable
     public void LoseDisk(MemberName name)
     {
         KillMember(name);
-        Directory.Delete(Path.Combine(_dir, name.Value), recursive: true);
+        Directory.Delete(DataDirectory(name), recursive: true);
     }
+
+    public string DataDirectory(MemberName name) => Path.Combine(_dir, name.Value);
 
     /// <summary>Where the others find its etcd member.</summary>
     public string PeerUrl(MemberName name) => $"{Scheme}://127.0.0.1:{_ports[Names.IndexOf(name)].Peer}";
@@ -159,7 +161,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
         var name = Names[i];
         var flags = new List<string>
         {
-            $"--name={name}", $"--data-dir={Path.Combine(_dir, name.Value)}",
+            $"--name={name}", $"--data-dir={DataDirectory(name)}",
             $"--listen-client-urls={Scheme}://127.0.0.1:{client}", $"--advertise-client-urls={Scheme}://127.0.0.1:{client}",
             $"--listen-peer-urls={Scheme}://127.0.0.1:{peer}", $"--initial-advertise-peer-urls={Scheme}://127.0.0.1:{peer}",
             $"--initial-cluster={string.Join(',', Names.Select((n, j) => $"{n}={Scheme}://127.0.0.1:{_ports[j].Peer}"))}",

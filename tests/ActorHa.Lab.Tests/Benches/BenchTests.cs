@@ -38,10 +38,11 @@ public sealed class BenchTests
     {
         RestRow[] rows =
         [
-            new("applejack", "agent", 100, 50, 1.5, 40), new("applejack", "etcd", 35, 20, 1.25, 15), new("witness", "agent", 90, 45, 1, 30),
+            new("applejack", "agent", 100, 50, 1.5, 40, 5), new("applejack", "etcd", 35, 20, 1.25, 15, 1200),
+            new("witness", "agent", 90, 45, 1, 30),
         ];
         var rest = new RestResult(60, 2, "0.10", rows);
-        Assert.Equal(new RestRow("applejack", "all", 135, 70, 2.75, 55), rest.Members[0]);
+        Assert.Equal(new RestRow("applejack", "all", 135, 70, 2.75, 55, 1205), rest.Members[0]);
         Assert.Contains("witness      agent          90       30       45                 1.0", rest.ToText(), StringComparison.Ordinal);
     }
 }

@@ -17,7 +17,7 @@ public static class Bench
                bench rest [--for 60s] [--settle 3m] [--unmanaged N] [--json]
                bench journal [--entries 100000] [--runs 3] [--json]
                bench busy [--for 10m] [--json]
-               each also takes [--agent FILE] [--light-witness] [--viewers N] [--timers KEY=TIME,…]
+               each also takes [--agent FILE] [--light-witness] [--viewers N] [--timers KEY=TIME,…] [--etcd-batch 10s]
         """;
 
     private const string Config = "--config {etc}/actorha.conf";
@@ -36,6 +36,7 @@ public static class Bench
         var site = new SiteDescription { Name = paths.DerivedName(), Driver = options.Driver, LightWitness = options.LightWitness };
         if (options.ThreeHosts) site = site.WithThreeHosts();
         site = site with { Device = options.Device, Services = options.Probes > 0, HostsSign = true, HasNewSiteSettings = true };
+        if (options.EtcdBatch is { } batch) site = site with { Etcd = site.Etcd with { BatchInterval = batch } };
         if (options.Agent is { } agent)
             site = site with { AgentCommand = $"{(agent.EndsWith(".dll", StringComparison.Ordinal) ? "dotnet " : "")}{agent} {Config}" };
         if (options.What == "first-failover") site = site with { AgentCommand = FirstFailoverBench.Recording(site.AgentCommand) };
@@ -125,6 +126,9 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
     /// <summary>Keys of <c>cluster.timers</c>, in HOCON; null = those of a new site.</summary>
     public string? Timers { get; init; }
 
+    /// <summary>See <see cref="EtcdSettings.BatchInterval"/>; null = that of the unit.</summary>
+    public string? EtcdBatch { get; init; }
+
     /// <summary>How long the agents run before the measurement; null = the bench's own default.</summary>
     public TimeSpan? Settle { get; init; }
 
@@ -142,6 +146,7 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
                 (_, ["--json", ..]) => (options with { Json = true }, 1),
                 (_, ["--light-witness", ..]) => (options with { LightWitness = true }, 1),
                 (_, ["--timers", var timers, ..]) => (options with { Timers = timers }, 2),
+                (_, ["--etcd-batch", var interval, ..]) => (options with { EtcdBatch = interval }, 2),
                 (_, ["--viewers", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var viewers) && viewers > 0 =>
                     (options with { Viewers = viewers }, 2),
                 (_, ["--agent", var file, ..]) when File.Exists(file) => (options with { Agent = Path.GetFullPath(file) }, 2),

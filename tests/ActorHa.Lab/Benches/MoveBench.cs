@@ -12,6 +12,8 @@ public static class MoveBench
     /// <exception cref="LabException">A migration failed, or the guest rebooted.</exception>
     public static async Task<MoveResult> RunAsync(RunningSite site, LabPaths paths, BenchOptions options)
     {
+        // The hypervisor's own guest counts as an unmanaged one, and the lab's hosts are too small for it and all their own.
+        await site.ConfigureAsync("cluster.hosts { applejack.memory = 1G, rainbowdash.memory = 1G }\n");
         await using var recorder = new SerialRecorder(paths.Dir);
         recorder.Listen(IOwnMigration.Vm);
         var own = OwnMigration(site, paths, options.Driver);

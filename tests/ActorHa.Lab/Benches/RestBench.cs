@@ -25,14 +25,19 @@ public static class RestBench
         await Task.Delay(warmUp);
         var watched = (await site.Lab.StatusAsync()).Hosts
             .SelectMany(h => h.Processes.Where(IsOurs).Select(p => (Member: h.Name, p.Role, p.Pid))).ToList();
-        var before = watched.ToDictionary(p => p.Pid, p => Ticks(p.Pid));
+        var before = watched.ToDictionary(p => p.Pid, p => (Ticks: Ticks(p.Pid), Written: Written(p.Pid)));
         var start = Stopwatch.GetTimestamp();
         await Task.Delay(time);
         var seconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
-        var rows = watched.Select(p => new RestRow(
-            p.Member, p.Role, Memory(p.Pid, "Rss:"), Memory(p.Pid, "Pss:"), 100 * (Ticks(p.Pid) - before[p.Pid]) / TicksPerSecond / seconds,
-            OwnMemory(p.Pid))).ToList();
+        var rows = watched.Select(p => Measure(p.Member, p.Role, p.Pid)).ToList();
         return new RestResult(seconds, Environment.ProcessorCount, File.ReadAllText("/proc/loadavg").Split(' ')[0], rows);
+
+        RestRow Measure(string member, string role, int pid)
+        {
+            var percent = 100 * (Ticks(pid) - before[pid].Ticks) / TicksPerSecond / seconds;
+            var megabytesADay = (Written(pid) - before[pid].Written) / 1e6 * TimeSpan.SecondsPerDay / seconds;
+            return new(member, role, Memory(pid, "Rss:"), Memory(pid, "Pss:"), percent, OwnMemory(pid), megabytesADay);
+        }
     }
 
     // init.sh and what it starts stand for systemd and its journal.
@@ -44,6 +49,14 @@ public static class RestBench
         var stat = Read($"/proc/{pid}/stat");
         var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
         return long.Parse(fields[11], CultureInfo.InvariantCulture) + long.Parse(fields[12], CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>proc_pid_io(5): the bytes of the pages that a process has changed. The file system adds its own journal.</summary>
+    private static long Written(int pid)
+    {
+        const string Key = "write_bytes:";
+        var line = Read($"/proc/{pid}/io").Split('\n').First(l => l.StartsWith(Key, StringComparison.Ordinal));
+        return long.Parse(line[Key.Length..], CultureInfo.InvariantCulture);
     }
 
     /// <summary>The memory of a process that no file backs, MiB.</summary>
@@ -69,7 +82,8 @@ public static class RestBench
 }
 
 /// <summary>One process at rest; memory in MiB, processor in per cent of one. Its own memory is RssAnon + RssShmem.</summary>
-public sealed record RestRow(string Member, string Process, double RssMb, double PssMb, double CpuPercent, double OwnMb = 0);
+public sealed record RestRow(
+    string Member, string Process, double RssMb, double PssMb, double CpuPercent, double OwnMb = 0, double WrittenMbPerDay = 0);
 
 /// <summary>Members at rest.</summary>
 /// <param name="Seconds">How long it was measured.</param>
@@ -80,8 +94,9 @@ public sealed record RestResult(double Seconds, int Processors, string Load, IRe
 {
     /// <summary>Sums per member.</summary>
     public IReadOnlyList<RestRow> Members =>
-        [.. Processes.GroupBy(p => p.Member).Select(g =>
-            new RestRow(g.Key, "all", g.Sum(p => p.RssMb), g.Sum(p => p.PssMb), g.Sum(p => p.CpuPercent), g.Sum(p => p.OwnMb)))];
+        [.. Processes.GroupBy(p => p.Member).Select(g => new RestRow(
+            g.Key, "all", g.Sum(p => p.RssMb), g.Sum(p => p.PssMb), g.Sum(p => p.CpuPercent), g.Sum(p => p.OwnMb),
+            g.Sum(p => p.WrittenMbPerDay)))];
 
     /// <inheritdoc/>
     public override string ToText()
@@ -89,10 +104,10 @@ public sealed record RestResult(double Seconds, int Processors, string Load, IRe
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"at rest, {Seconds:0} s; {Processors} processors, load {Load}\n");
         text.Append(CultureInfo.InvariantCulture,
-            $"{"member",-12} {"process",-8} {"RSS MiB",8} {"own MiB",8} {"PSS MiB",8} {"% of one processor",19}\n");
+            $"{"member",-12} {"process",-8} {"RSS MiB",8} {"own MiB",8} {"PSS MiB",8} {"% of one processor",19} {"MB written a day",17}\n");
         foreach (var p in Processes.Concat(Members).OrderBy(p => p.Member, StringComparer.Ordinal))
             text.Append(CultureInfo.InvariantCulture,
-                $"{p.Member,-12} {p.Process,-8} {p.RssMb,8:0} {p.OwnMb,8:0} {p.PssMb,8:0} {p.CpuPercent,19:0.0}\n");
+                $"{p.Member,-12} {p.Process,-8} {p.RssMb,8:0} {p.OwnMb,8:0} {p.PssMb,8:0} {p.CpuPercent,19:0.0} {p.WrittenMbPerDay,17:0}\n");
         return text.ToString();
     }
 }

@@ -246,6 +246,9 @@ public sealed record EtcdSettings
     /// <summary>Revisions kept when etcd compacts itself.</summary>
     public int RetainedRevisions { get; init; } = 10_000;
 
+    /// <summary>How often it writes its database file, as in the systemd unit.</summary>
+    public string BatchInterval { get; init; } = "10s";
+
     /// <summary>Largest database, bytes.</summary>
     public long QuotaBytes { get; init; } = 1L << 30;
 

@@ -179,6 +179,7 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
             $"--election-timeout={etcd.ElectionMs}",
             "--auto-compaction-mode=revision",
             $"--auto-compaction-retention={etcd.RetainedRevisions}",
+            $"--backend-batch-interval={etcd.BatchInterval}",
             $"--quota-backend-bytes={etcd.QuotaBytes}",
             "--logger=zap",
             "--log-level=warn",

@@ -53,9 +53,12 @@ public sealed class OfflineEtcd : IAsyncDisposable
     /// old cluster's ID, and etcd before 3.5.25 may leave former members in it.
     /// </summary>
     /// <exception cref="JournalUnavailableException">etcd does not start on it.</exception>
-    public static Task<OfflineEtcd> OpenCopyAsync(string program, string cluster, string folder, CancellationToken cancel) =>
-        StartAsync(
-            program, cluster, [$"--data-dir={folder}", "--force-new-cluster", $"--advertise-client-urls=unix://{ClientSocket}"], cancel);
+    public static Task<OfflineEtcd> OpenCopyAsync(string program, string cluster, string folder, CancellationToken cancel)
+    {
+        EtcdWriteAheadLog.CommitAll(folder);
+        string[] arguments = [$"--data-dir={folder}", "--force-new-cluster", $"--advertise-client-urls=unix://{ClientSocket}"];
+        return StartAsync(program, cluster, arguments, cancel);
+    }
 
     /// <summary>Creates the data directory of a new etcd cluster. Its ID is new, so the former members cannot talk to it.</summary>
     /// <exception cref="JournalUnavailableException">etcd does not start.</exception>
