@@ -25,10 +25,12 @@ public sealed class EtcdKilledAfterWriteTests
         await Eventually.TrueAsync(async () => (await store.ReadAsync(0, Timeout, default)).Head == head, "the last write");
     }
 
-    [NeedsFact("etcd")]
-    public async Task The_copy_that_a_recovery_reads_has_the_write()
+    [NeedsTheory("etcd")]
+    [InlineData("")]
+    [InlineData("--snapshot-count=3")]
+    public async Task The_copy_that_a_recovery_reads_has_the_write(string flags)
     {
-        await using var cluster = await StartAsync();
+        await using var cluster = await StartAsync(flags);
         var head = await WriteAndKillAsync(cluster);
 
         var heads = new List<JournalHead?>();
@@ -59,7 +61,7 @@ public sealed class EtcdKilledAfterWriteTests
     }
 
     /// <summary>The unit's interval is 10 s. A longer one lets no write reach the database file, even on a slow machine.</summary>
-    private static Task<EtcdCluster> StartAsync() => EtcdCluster.StartAsync(extra: "--backend-batch-interval=1h");
+    private static Task<EtcdCluster> StartAsync(string flags = "") => EtcdCluster.StartAsync(extra: $"--backend-batch-interval=1h {flags}");
 
     private static async Task<JournalHead> WriteAndKillAsync(EtcdCluster cluster)
     {

@@ -180,6 +180,7 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
             "--auto-compaction-mode=revision",
             $"--auto-compaction-retention={etcd.RetainedRevisions}",
             $"--backend-batch-interval={etcd.BatchInterval}",
+            "--snapshot-count=5000",
             $"--quota-backend-bytes={etcd.QuotaBytes}",
             "--logger=zap",
             "--log-level=warn",
