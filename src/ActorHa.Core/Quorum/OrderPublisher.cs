@@ -26,6 +26,14 @@ internal sealed class OrderPublisher(DecisionContext context, AppliedJournal jou
 
         var orders = Orders.Of(journal.State, context.View);
         if (IsPublished(orders)) return;
+
+        // An order to kill all VMs lasts as long as the agent's process. It would also end the guests that this host now gets.
+        if (_published.KillAll && !orders.KillAll)
+        {
+            context.Emit(new StartAgentAnew("the journal no longer records this boot as fenced: this agent restarts"));
+            return;
+        }
+
         _published = orders;
         context.Emit(new OrdersChanged(orders));
     }

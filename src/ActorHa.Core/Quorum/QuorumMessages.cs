@@ -128,7 +128,7 @@ public sealed record SendQuorumProbe(Instant Sent) : QuorumEffect
 /// </summary>
 public sealed record HoldWatchdog(WatchdogOrder Order) : QuorumEffect;
 
-/// <summary>The agent must exit and be restarted, because its permissions are from a lost generation of the journal.</summary>
+/// <summary>The agent must exit and be restarted, because its permissions or orders are from a journal that no longer counts.</summary>
 public sealed record StartAgentAnew(string Why) : QuorumEffect;
 
 /// <summary>Orders have changed.</summary>

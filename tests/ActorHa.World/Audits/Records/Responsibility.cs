@@ -46,6 +46,8 @@ public sealed class Responsibility(WorldModel world) : AuditPart(world)
         switch (e)
         {
             case HostFenced fenced when s.Host(fenced.Host).Request?.Number == fenced.Request: Fenced(s, fenced); break;
+            // Only an accepted journal admits the same boot again.
+            case HostAdmitted admitted: _wronglyConfirmed.RemoveWhere(boot => boot.Host == admitted.Host); break;
             case ConfigurationApplied applied: DisownPlainQemu(applied.Config); break;
             case VmAssigned first when s.Vm(first.Vm).Epoch == Epoch.None: DisownOnUnreadableHosts(s, first); break;
             case VmAdopted adopted: World.Member(adopted.Host).Machine.Own(adopted.Pid); break;
