@@ -23,4 +23,5 @@ nav:
   - Operate: [operate.md, monitoring.md, upgrade.md, alarms/README.md, recover.md]
   - Reference: [commands.md, guests.md, fencing.md, watchdog.md, network.md, storage.md, replication.md, proxmox.md, libvirt.md, glossary.md]
   - What to expect: [everyday.md, life.md, performance.md]
-  - For developers: [internals/README.md, internals/architecture.md, internals/safety.md, internals/develop.md, internals/decisions/README.md]
+  - For developers: [internals/README.md, internals/architecture.md, internals/safety.md, internals/timing.md, internals/develop.md,
+      internals/decisions/README.md]
