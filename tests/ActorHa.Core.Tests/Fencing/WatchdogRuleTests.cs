@@ -274,8 +274,11 @@ public sealed partial class WatchdogRuleTests
     }
 
     [Fact]
-    public void Two_proofs_are_needed_as_soon_as_one_vm_would_be_freed() =>
-        Assert.True(WatchdogRules.NeedsTwo(WithDogs(two: true).And(new VmReleased(Mail, E(1), false)).And(new VmAssigned(Mail, B, I(1), E(9))).State, A));
+    public void Two_proofs_are_needed_as_soon_as_one_vm_would_be_freed()
+    {
+        var mailMoved = WithDogs(two: true).And(new VmReleased(Mail, E(1), false)).And(new VmAssigned(Mail, B, I(1), E(9)));
+        Assert.True(WatchdogRules.NeedsTwoProofs(mailMoved.State, A));
+    }
 
     [Fact]
     public void A_wait_is_no_alarm_and_a_missing_prerequisite_is_one()
