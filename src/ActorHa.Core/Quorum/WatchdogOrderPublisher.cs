@@ -22,11 +22,11 @@ internal sealed class WatchdogOrderPublisher(DecisionContext context)
     public void Publish(ClusterState s, JournalEntry? pendingEntry)
     {
         var pendingArming = pendingEntry?.Events.OfType<WatchdogArmed>().FirstOrDefault();
+        // The inherited deadline is that of an earlier arming, whose times may have been longer.
+        if (pendingArming is not null) _feed = _feed with { Inherited = null };
         var order = _feed.Order(s, context.View, pendingArming).After(_published);
         if (order == _published) return;
 
-        // The inherited deadline is that of one arming. The next one may have shorter times.
-        if (order.Mode != WatchdogMode.Feed) _feed = _feed with { Inherited = null };
         _published = order;
         OnReport(context.View.Watchdog);
         context.EmitFirst(new HoldWatchdog(order));

@@ -106,21 +106,21 @@ public sealed class WatchdogPermissionTests
     }
 
     [Fact]
-    public void A_new_agent_feeds_until_the_old_deadline_unless_that_arming_has_ended()
+    public void A_new_agent_feeds_until_the_old_deadline_unless_it_arms_anew()
     {
         var context = new DecisionContext(Site(Armed).As(A, run: 2).View with { InheritedFeedUntil = At(1060) });
         var publisher = new WatchdogOrderPublisher(context);
-        WatchdogOrder OrderFor(Case c)
+        WatchdogOrder OrderFor(Case c, JournalEntry? pendingEntry = null)
         {
             var effects = context.BeginRun(At(1000));
-            publisher.Publish(c.State, pendingEntry: null);
+            publisher.Publish(c.State, pendingEntry);
             return effects.OfType<HoldWatchdog>().Single().Order;
         }
 
         var c = Site(Armed);
         Assert.Equal(At(1060), OrderFor(c).Until);
-        Assert.NotEqual(WatchdogMode.Feed, OrderFor(c.And(new WatchdogDisarmed(A, I(1), ""))).Mode);
-        Assert.False(OrderFor(c.And(Armed)).MayFeed(At(1000)));
+        // The engine sends the new arming in the step in which it applies the disarming, so no order lies between them.
+        Assert.False(OrderFor(c.And(new WatchdogDisarmed(A, I(1), "")), Line().Entry(A, Armed)).MayFeed(At(1000)));
     }
 
     private static void WithDog(World.Site.Builder b)

@@ -7,7 +7,7 @@ namespace ActorHa.Simulation.Reference;
 
 /// <summary>
 /// Several faults or acts of people with a fixed order. Independent choices brought them together in none of 30,000 runs, so each is
-/// drawn as one kind. Each leads to a rule or an exemption that the search would otherwise not reach.
+/// drawn as one kind. Each leads to a rule, an exemption or a former fault that the search would otherwise hardly reach.
 /// </summary>
 internal static class Coincidences
 {
@@ -23,6 +23,7 @@ internal static class Coincidences
             Begin(s, "isolated", host);
             Begin(s, LinkFaults.All[1].Name, host);
         }),
+        new("a host is cut off while its watchdog's times change", 190, site => site.Definition.HasWatchdogs, CutOffAtNewTimes),
         new("an operator confirms a host as off that is only cut off", 100, site => site.Name == "chassis", s =>
         {
             var (host, other) = (s.Host, s.OtherHost());
@@ -82,6 +83,17 @@ internal static class Coincidences
         if (Catalogue.Of(kind).Start(s.World, s.Fault with { Member = member.Number }) is not { } end) return;
         if (seconds is { } length) s.After(length, end);
         s.AtTheEnd(end);
+    }
+
+    /// <summary>The times grow a minute after the second link has failed, and a new agent begins with the short ones again.</summary>
+    private static void CutOffAtNewTimes(Script s)
+    {
+        var host = s.Host;
+        var change = Timers.DamagedAfter.TotalSeconds;
+        Begin(s, "first fence level dead", host);
+        Begin(s, LinkFaults.All[1].Name, host);
+        s.After(change + s.UpTo(5), () => Begin(s, "agent crashes", host));
+        s.After(change - 5 + s.UpTo(25), () => Begin(s, "isolated", host));
     }
 
     private static void FailADiskOnce(Script s, SimMember host)
