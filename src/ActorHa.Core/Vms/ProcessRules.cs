@@ -123,7 +123,8 @@ internal static class ProcessRules
     private static Decision? Retry(ClusterState s, View v, in SeenVm own)
     {
         var (vm, state, seen, _) = own;
-        var reason = $"waits on {v.Self}, and is tried again: {seen.Detail}";
+        // A VM that waits for a person is not tried again, so what blocked its last try may be over.
+        var reason = DiskAccess.WhyWaitForAPerson(s, vm) ?? $"waits on {v.Self}, and is tried again: {seen.Detail}";
         if (state.Waiting != reason) return Decision.Record("blocked", $"{vm} {reason}", new VmWaiting(vm, reason));
         var pause = seen.Blocked > QuickTries ? s.Config.Timers.RetryMost : s.Config.Timers.RetryFirst * Math.Min(seen.Blocked, 3);
         if (v.Now - seen.Since < pause || StopReasons.WhyLeave(s, v, own) is not null) return null;
