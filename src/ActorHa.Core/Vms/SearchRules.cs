@@ -106,7 +106,7 @@ internal static class SearchRules
         var (vm, state, seen, owned) = found;
         if (state.Search is not { } search || seen.SearchedSince < search.Index) return null;
         if (seen.Condition is VmCondition.Unknown or VmCondition.Starting or VmCondition.Stopping) return null;
-        if (MigrationRules.IsUnsettled(found)) return null;
+        if (MigrationRules.IsUnsettled(found) || seen.IsRebooting) return null;
         var isCopy = seen.Condition == VmCondition.Running && !(owned && seen.Epoch == state.Epoch);
         var result = new SearchResult(s.Host(v.Self).Joined, isCopy ? seen.Pid : 0);
         return search.Results.GetValueOrDefault(v.Self) == result ? null : new VmSearched(vm, v.Self, result.Incarnation, result.Pid);

@@ -56,7 +56,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     private bool IsRunning => Seen.Condition == VmCondition.Running;
 
     /// <summary>Whether something is under way whose end only a scan shows.</summary>
-    private bool NeedsPolling => Order.IsPolled || _activity.IsStarting || _awaitsExplanation;
+    private bool NeedsPolling => Order.IsPolled || _activity.IsStarting || _awaitsExplanation || Seen.IsRebooting;
 
     /// <summary>Whether the observation is about the newest start.</summary>
     private bool SeesLastStart => Seen.Order != 0 && Seen.Order == _orders.LastStart;
@@ -211,6 +211,8 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
         if (!IsRunning || end.Pid != Seen.Pid) return;
         _process.OnEnded(end);
         if (end.WasMigrated) NoteMigratedAway();
+        // Only a later scan can show that no new process follows.
+        if (end.By?.Kind == OperationKind.Reboot) _activity = _activity with { IsBusy = true };
 
         var condition = end.ByGuest ? VmCondition.GuestShutdown : VmCondition.Ended;
         Report(new(condition, Seen.Epoch, Seen.Order, 0, end.Detail, now));

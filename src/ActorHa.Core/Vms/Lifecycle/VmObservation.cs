@@ -39,6 +39,9 @@ public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Ord
     /// <summary>The task that ended its last process here; null = none did.</summary>
     public HypervisorTask? EndedBy { get; init; }
 
+    /// <summary>A reboot has ended its process, and the hypervisor may still start the next. A container's reboot asks no hook.</summary>
+    internal bool IsRebooting => IsGone && EndedBy?.Kind == OperationKind.Reboot && Activity.IsBusy;
+
     /// <summary>See <see cref="VmStopped.WasKilled"/>.</summary>
     public bool WasKilled { get; init; }
 
