@@ -36,9 +36,7 @@ internal static class ReplicationRules
         {
             if (s.Vm(vm).Replication is not { } r || r.Since < s.Restored || r.StepOf(s, v.Self) is not null) continue;
             var failed = r.On(v.Self).Failed;
-            if (failed is not null && IsSettled(s, v, vm, r, failed))
-                return Decision.Record(
-                    "replica", $"{vm}: the last failure on {v.Self} no longer counts", new ReplicationStepEnded(vm, v.Self, null));
+            if (failed is not null && IsSettled(s, v, vm, r, failed)) return ForgetFailure(v, vm, r);
             if (Next(s, v, vm, r) is not { } step) continue;
             if (failed?.Step.Action == step.Action && v.SinceLearned(failed.Index) < Pause(s, failed)) continue;
             var began = new ReplicationStepBegan(vm, v.Self, v.Run, step);
@@ -140,6 +138,14 @@ internal static class ReplicationRules
         Send => !s.IsGoingDown(v.Self),
         _ => ReplicaReports.FactsSince(v, vm, r.Changed)?.Home is not null && Next(s, v, vm, r) is null,
     };
+
+    /// <summary>A step of an earlier boot is first ended as failed, because the second event would record it as done.</summary>
+    private static Decision ForgetFailure(View v, VmName vm, VmReplication r)
+    {
+        Event[] interrupted = r.On(v.Self).Step is null ? [] : [new ReplicationStepEnded(vm, v.Self, "the host was lost")];
+        var forgotten = new ReplicationStepEnded(vm, v.Self, null);
+        return Decision.Record("replica", $"{vm}: the last failure on {v.Self} no longer counts", [.. interrupted, forgotten]);
+    }
 
     private static TimeSpan Pause(ClusterState s, FailedStep failed) =>
         TimeSpan.FromTicks(Math.Min(MaxPause.Ticks, s.Config.Timers.RetryFirst.Ticks << Math.Min(failed.Count - 1, 20)));
