@@ -73,6 +73,12 @@ public sealed class SnmpManager : IAsyncDisposable
     /// </summary>
     public bool RestartsTimeoutAtAnswers { get; init; }
 
+    /// <summary>
+    /// Silence before a request is repeated while the device has never answered; null = as for other requests. Several new clients with
+    /// short pauses would send a slow device more copies than it can answer.
+    /// </summary>
+    public TimeSpan? FirstContactRetry { get; init; }
+
     /// <summary>Which version it speaks.</summary>
     public SnmpVersion Version => _session.Version;
 
@@ -187,7 +193,7 @@ public sealed class SnmpManager : IAsyncDisposable
     private async Task<SnmpAnswer> InTurnAsync(PendingSnmpRequest question, TimeSpan patience, Action restartTimeout, CancellationToken end)
     {
         var why = $"no answer within {patience.TotalSeconds:0.###} s";
-        var pause = _pace.First;
+        var pause = _pace.HasBeenAnswered ? _pace.First : FirstContactRetry ?? _pace.First;
         var began = _time.GetTimestamp();
         while (!end.IsCancellationRequested)
         {

@@ -18,6 +18,9 @@ internal sealed class SnmpRetryBackoff(TimeSpan first)
 
     private TimeSpan _answered;
 
+    /// <summary>Whether anything is known of the device's speed.</summary>
+    public bool HasBeenAnswered { get; private set; }
+
     /// <summary>The first pause of a request: twice what the last answer took.</summary>
     public TimeSpan First => _answered * 2 > first ? _answered * 2 : first;
 
@@ -27,5 +30,9 @@ internal sealed class SnmpRetryBackoff(TimeSpan first)
     /// <summary>
     /// An answer came this long after the try that it answers; where that cannot be told, after the request was first sent.
     /// </summary>
-    public void Answered(TimeSpan after) => _answered = after < MaxResponseTime ? after : MaxResponseTime;
+    public void Answered(TimeSpan after)
+    {
+        _answered = after < MaxResponseTime ? after : MaxResponseTime;
+        HasBeenAnswered = true;
+    }
 }

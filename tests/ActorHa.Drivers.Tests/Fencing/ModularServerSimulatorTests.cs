@@ -1,5 +1,6 @@
 using System.Net;
 using ActorHa.Core;
+using ActorHa.Drivers.Fencing;
 using ActorHa.Drivers.Fencing.ModularServer;
 using ActorHa.Lab.Chassis;
 using ActorHa.Ports;
@@ -215,6 +216,19 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
         Assert.Equal(SwitchResult.Answered, (await Device.ForceOffAsync(Device.Stamp(), timeout, default)).Result);
         await Task.WhenAll(reading, agent.SwitchedAsync());
         Assert.Equal(Power.Off, (await Device.ReadAsync(timeout, default)).Power);
+    }
+
+    [Fact, Trait("Length", "Long")]
+    public async Task Three_clients_that_first_contact_a_slow_chassis_together_all_get_an_answer()
+    {
+        faults.Delay = TimeSpan.FromSeconds(1);
+        var faultsFound = await Task.WhenAll(Enumerable.Range(0, 3).Select(async client =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(2 * client));
+            await using var own = Open();
+            return await FenceProbe.WhyNoAnswerAsync(own.Plug(1), TimeSpan.FromSeconds(5), default);
+        }));
+        Assert.All(faultsFound, fault => Assert.Null(fault));
     }
 
     [Fact]

@@ -23,7 +23,11 @@ public sealed class ModularServerChassis : IAsyncDisposable
         Hint = new([password, privacyPassword]);
         Time = time ?? BootClock.Instance;
         var user = new UsmUser(options.User, options.Auth, password, options.Priv, privacyPassword);
-        _manager = new SnmpManager(options.Address, user, time: Time) { RestartsTimeoutAtAnswers = true };
+        _manager = new SnmpManager(options.Address, user, time: Time)
+        {
+            RestartsTimeoutAtAnswers = true,
+            FirstContactRetry = TimeSpan.FromSeconds(2),
+        };
     }
 
     /// <summary>The chassis' address and SNMP user.</summary>
