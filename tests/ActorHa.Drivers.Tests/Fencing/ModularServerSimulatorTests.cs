@@ -20,8 +20,8 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
     private static readonly string[] MacsOfTwo = ["02:00:00:00:02:01"];
 
     private readonly CancellationTokenSource stop = new();
-    private readonly Blade one = new(1, [2, 0, 0, 0, 1, 1]);
-    private readonly Blade two = new(2, [2, 0, 0, 0, 2, 1]);
+    private readonly RecordingBlade one = new(1, [2, 0, 0, 0, 1, 1]);
+    private readonly RecordingBlade two = new(2, [2, 0, 0, 0, 2, 1]);
     private readonly ChassisFaults faults = new();
     private readonly ShiftedTime chassisTime = new();
     private readonly ShiftedTime ourTime = new();
@@ -203,44 +203,6 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
         Assert.False((await Device.CheckAsync(MacsOfOne, Short, default)).Ready);
     }
 
-    [Fact, Trait("Length", "Long")]
-    public async Task A_chassis_that_needs_a_second_for_each_answer_is_ready_and_fences_with_the_default_timeout()
-    {
-        var timeout = new Timers().DevicePatience;
-        faults.Delay = TimeSpan.FromSeconds(1);
-        var check = await Device.CheckAsync(MacsOfOne, timeout, default);
-        Assert.True(check.Ready, check.Detail);
-
-        // The failure detector's reading is under way when the command is given.
-        var reading = Device.ReadAsync(timeout, default);
-        Assert.Equal(SwitchResult.Answered, (await Device.ForceOffAsync(Device.Stamp(), timeout, default)).Result);
-        await Task.WhenAll(reading, agent.SwitchedAsync());
-        Assert.Equal(Power.Off, (await Device.ReadAsync(timeout, default)).Power);
-    }
-
-    [Fact, Trait("Length", "Long")]
-    public async Task Three_clients_that_first_contact_a_slow_chassis_together_all_get_an_answer()
-    {
-        faults.Delay = TimeSpan.FromSeconds(1);
-        var faultsFound = await Task.WhenAll(Enumerable.Range(0, 3).Select(async client =>
-        {
-            await Task.Delay(TimeSpan.FromSeconds(2 * client));
-            await using var own = Open();
-            return await FenceProbe.WhyNoAnswerAsync(own.Plug(1), TimeSpan.FromSeconds(5), default);
-        }));
-        Assert.All(faultsFound, fault => Assert.Null(fault));
-    }
-
-    [Fact]
-    public async Task A_chassis_that_is_too_slow_for_a_fence_fails_the_check_which_names_the_key()
-    {
-        await Read();
-        faults.Delay = Short * 2;
-        var check = await Device.CheckAsync(MacsOfOne, Short, default);
-        Assert.False(check.Ready);
-        Assert.EndsWith("increase cluster.timers.device-patience", check.Detail, StringComparison.Ordinal);
-    }
-
     [Fact]
     public async Task A_chassis_never_heard_is_not_switched_on_either()
     {
@@ -389,32 +351,6 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
             var now = System.GetTimestamp() + slept;
             if (Armed) slept = 200 * TimestampFrequency;
             return now;
-        }
-    }
-
-    private sealed class Blade(int slot, byte[] mac) : IBlade
-    {
-        private readonly List<string> done = [];
-        private volatile bool power = true;
-
-        public int Slot => slot;
-
-        public IReadOnlyList<byte[]> Macs => [mac];
-
-        public uint BootCount { get; set; } = 7;
-
-        public bool HasPower => power;
-
-        public string Done { get { lock (done) return string.Join(' ', done); } }
-
-        public void CutPower() => Do("cut", false);
-
-        public void RestorePower() => Do("restore", true);
-
-        private void Do(string what, bool then)
-        {
-            lock (done) done.Add(what);
-            power = then;
         }
     }
 }

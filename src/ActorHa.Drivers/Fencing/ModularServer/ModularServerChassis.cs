@@ -42,6 +42,9 @@ public sealed class ModularServerChassis : IAsyncDisposable
     /// <summary>Counts the datagrams that were rejected.</summary>
     public DropCounters Dropped => _manager.Dropped;
 
+    /// <summary>Counts the answers to requests that had ended.</summary>
+    internal long LateAnswers => Dropped[DropReason.NotAsked];
+
     internal SnmpManager Manager => _manager;
 
     internal TimeProvider Time { get; }
