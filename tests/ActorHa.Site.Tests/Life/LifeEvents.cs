@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
 using ActorHa.Lab;
 using ActorHa.Lab.Demo;
 
@@ -8,7 +9,8 @@ namespace ActorHa.Site.Tests;
 /// What happens to a site in a year. Each event returns when its cause is over. One that hits a single host takes the host of mail, so
 /// the same event twice hits each host once.
 /// </summary>
-internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines, SiteDescription description, Func<Task> settle)
+internal sealed class LifeEvents(
+    ReferenceSite reference, SiteMachines machines, SiteDescription description, Func<Task> settle, Action<string> report)
 {
     /// <summary>The guest that cannot fail over, and the unmanaged one.</summary>
     public const string Bound = "tickets", Unmanaged = "monitor";
@@ -134,7 +136,27 @@ internal sealed class LifeEvents(ReferenceSite reference, SiteMachines machines,
         await WaitAsync(2);
         await SetCordAsync(host.Name, isIn: true);
         await AwaitBootAsync(host);
+        if (reference is ImportedChassis) await PowerOnIfCutInItsBootAsync(host.Name);
         return new(GuestsOf(host));
+    }
+
+    /// <summary>
+    /// Only a chassis reads "off" in a dip. If the supply returns between that reading and the command, ActorHa cannot tell the blade from
+    /// one that a person has switched off (docs/fencing.md). The blade then stays off, and the status must name the command.
+    /// </summary>
+    private async Task PowerOnIfCutInItsBootAsync(string name)
+    {
+        await AwaitFailoverAsync(name);
+        if ((await _lab.StatusAsync())[name].Power) return;
+
+        var other = SiteMachines.Hosts.Single(each => each != name);
+        var (_, status) = await Console.TryAsync(other, "status");
+        var isPoweredOnByPolicy = !Regex.IsMatch(status, @"was\s+off\s+before");
+        if (isPoweredOnByPolicy) return;
+
+        Assert.Matches($@"actorha\s+power\s+on\s+{name}", status);
+        await Console.RunAsync(other, $"power on {name} --yes");
+        report($"In the dip, {name} was cut in its boot and needed a person.");
     }
 
     /// <summary>The host of mail returns after the other has waited for it (<c>startup-grace</c>).</summary>

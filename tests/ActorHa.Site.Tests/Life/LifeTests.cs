@@ -27,7 +27,7 @@ public abstract class LifeTests(ITestOutputHelper output, string pageName) : Ref
 
     protected async Task LiveAsync()
     {
-        var all = new LifeEvents(Reference, Machines, Description, SettleAsync).All;
+        var all = new LifeEvents(Reference, Machines, Description, SettleAsync, Report).All;
         var first = Environment.GetEnvironmentVariable("ACTORHA_LIFE_FROM") is { Length: > 0 } name ? name : all[0].Name;
         Assert.Contains(first, all.Select(each => each.Name));
         if (!_isBuilt) await BuildWithGuestsAsync();
