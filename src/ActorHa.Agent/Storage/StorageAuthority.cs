@@ -12,10 +12,7 @@ namespace ActorHa.Agent.Storage;
 public sealed class StorageAuthority(ClusterReadModel readModel, Func<Command, Task<AnswerCommand>> decide, Func<Instant> now)
     : IStorageAuthority
 {
-    /// <summary>After a stall, the view is late for <c>suspect-after</c>. This is for the stall itself, and for a new reading.</summary>
-    private static readonly TimeSpan WaitBeyondLateView = TimeSpan.FromSeconds(4);
-
-    /// <summary>Leaves time for the eviction within the timeout of a storage step.</summary>
+    /// <summary>Outlasts a stall and the <c>suspect-after</c> of a new site, for which the view then stays late.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
     /// <inheritdoc/>
@@ -34,9 +31,7 @@ public sealed class StorageAuthority(ClusterReadModel readModel, Func<Command, T
         while (readModel.Now is { ReadOnly: null, State: var s, View: var v })
         {
             var allowed = now() - v.Now < View.TooLate ? Evictions.Allowed(s, v, vm) : [];
-            var waited = now() - began;
-            var hasWaitedEnough = waited > s.Config.Timers.SuspectAfter + WaitBeyondLateView || waited > MaxWait;
-            if (allowed.Count == Evictions.CountAfterStall(s, v, vm) || hasWaitedEnough) return allowed;
+            if (allowed.Count == Evictions.CountAfterStall(s, v, vm) || now() - began > MaxWait) return allowed;
             Thread.Sleep(50);
         }
         return [];

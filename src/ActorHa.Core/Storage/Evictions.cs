@@ -22,11 +22,15 @@ public static class Evictions
         return [.. held.Clients.Where(client => MayEvict(client, isOff))];
     }
 
-    /// <summary>The clients that it could evict after a stall, or with the next reading. They are worth a short wait.</summary>
+    /// <summary>
+    /// The clients that it could evict after a stall, or with the next reading. They are worth a short wait. A stall can also cost the
+    /// quorum for a moment, without which the VM would not start either.
+    /// </summary>
     public static int CountAfterStall(ClusterState s, View v, VmName vm)
     {
         if (s.Vm(vm).Clients?.Owner.Host is not { } host) return 0;
-        var soon = v with { LateAt = null, Peers = v.Peers.SetItem(host, v.Peer(host) with { IsPowerOld = false }) };
+        var freshlyRead = v.Peers.SetItem(host, v.Peer(host) with { IsPowerOld = false });
+        var soon = v with { LateAt = null, Quorate = true, Peers = freshlyRead };
         return Allowed(s, soon, vm).Count;
     }
 

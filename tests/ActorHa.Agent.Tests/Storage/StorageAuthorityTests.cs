@@ -32,18 +32,26 @@ public sealed class StorageAuthorityTests
         Assert.Equal(arrives ? [client] : [], evictable);
     }
 
-    [Fact]
-    public void With_the_timers_of_a_new_site_a_start_outwaits_a_stall_and_then_evicts()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(4)]
+    public void With_the_timers_of_a_new_site_a_start_outwaits_a_stall_and_then_evicts(int secondsWithoutQuorum)
     {
         var client = new StorageClient("ext4", "lvm:vm-302-disk-0", "applejack") { IsOfAnyBoot = true };
         var state = StateWith(client).With(Lost, h => h with { SwitchedOff = new(0, ByOperator: false, 0, 0) });
         state = state with { Config = state.Config with { Timers = new() { SuspectAfter = NewSiteSettings.SuspectAfter } } };
         var (stalledAt, readsOff) = (_now, PeerView.Unheard with { Verdict = Verdict.PoweredOff, Power = Power.Off });
-        void ShowLateView() => Show(state, CurrentView() with { LateAt = stalledAt, Peers = CurrentView().Peers.SetItem(Lost, readsOff) });
         ShowLateView();
 
         Assert.Equal([client], EvictableWhile(ShowLateView));
         Assert.True(_now - stalledAt >= NewSiteSettings.SuspectAfter);
+
+        void ShowLateView() => Show(state, CurrentView() with
+        {
+            LateAt = stalledAt,
+            Quorate = _now - stalledAt >= TimeSpan.FromSeconds(secondsWithoutQuorum),
+            Peers = CurrentView().Peers.SetItem(Lost, readsOff),
+        });
     }
 
     private static ClusterState StateWith(StorageClient client)
