@@ -111,6 +111,7 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
     /// <summary>Drills one fence level under the guest. The cluster switches the host on again, and ends a drill that fails.</summary>
     private async Task FenceAsync(string target, int level, string levelName)
     {
+        await cluster.WaitAsync(StepTimeout, WhyUncheckedAsync);
         var (step, survivor, replica) = await PrepareCutAsync("fence", target);
         var index = (await cluster.StatusAsync()).Index;
         var (began, boot) = (_clock.GetTimestamp(), _guest.Last.Boot);
@@ -127,6 +128,9 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
         Inspect();
         step.Proof = levelName;
         await AwaitReturnAsync(step, target, replica);
+
+        async Task<string?> WhyUncheckedAsync(StatusDto status) =>
+            SelfTestGuards.WhyUnchecked(await cluster.GetAsync<SiteDto>(ApiContract.Site), Hosts(status), target);
 
         void Inspect()
         {

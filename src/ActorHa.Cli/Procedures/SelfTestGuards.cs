@@ -23,6 +23,18 @@ internal static class SelfTestGuards
         return host.Standby is null ? null : $"{target} is in standby, and would not keep the test guest: actorha standby off {target}";
     }
 
+    /// <summary>
+    /// Names a host that has not checked the target's fence device yet; null if all have. Such a host would refuse the drill. After a boot
+    /// the check of a slow device takes a minute.
+    /// </summary>
+    public static string? WhyUnchecked(SiteDto site, IEnumerable<string> hosts, string target)
+    {
+        bool HasChecked(string host) =>
+            site.Members.FirstOrDefault(member => member.Name == host)?.Word?.Checks.Any(check => check.Host == target) == true;
+        var late = hosts.FirstOrDefault(host => host != target && !HasChecked(host));
+        return late is null ? null : $"{late} has not checked the fence device of {target} yet";
+    }
+
     private static bool IsPlugKnown(MemberDto host, SiteDto site)
     {
         if (host.Protection is { IsDrilled: true } or { Watchdog.IsOnlyFence: true }) return true;

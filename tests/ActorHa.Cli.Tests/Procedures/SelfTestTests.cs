@@ -40,6 +40,16 @@ public sealed class SelfTestTests
     }
 
     [Theory]
+    [InlineData(true, null)]
+    [InlineData(false, "applejack has not checked the fence device of rainbowdash yet")]
+    public void A_fence_waits_for_the_first_check_of_a_host_that_has_just_booted(bool hasChecked, string? reason)
+    {
+        FenceCheckDto[] checks = hasChecked ? [new("rainbowdash", true, "", 0, 0)] : [];
+        var site = new SiteDto(true, "", [new("applejack", "0.8.0", "", new("0.8.0", 0, [], checks, null, null, []))], []);
+        Assert.Equal(reason, SelfTestGuards.WhyUnchecked(site, ["applejack", "rainbowdash"], "rainbowdash"));
+    }
+
+    [Theory]
     [InlineData("rainbowdash", "no drill", true, Allowed)]
     [InlineData("rainbowdash", null, false, Allowed)]
     [InlineData("applejack", "no drill", false, "no drill")]
