@@ -101,12 +101,15 @@ internal sealed class StorageTrials(StorageLab lab)
             """;
         foreach (var each in new[] { host, Other(host) }) await lab.OnAsync(each, "truncate -s 1M /root/local.img");
         await lab.OnAsync("witness", $"{{ actorha config show; echo '{vm}'; }} >local.conf; actorha config apply --yes local.conf");
-        await lab.AwaitAlarmAsync("another disk of the same name");
-        var home = await lab.HostOfAsync("local");
+        await lab.AwaitAlarmAsync("waits for a person", "--use-copy-on");
+        await lab.ActorHaAsync("vm stop local");
+        await lab.AwaitAsync("its stop", async () => (await lab.VmAsync("local")).State == VmState.Stopped);
+        await lab.ActorHaAsync($"vm start local --use-copy-on {host}");
         await lab.AwaitAsync("its start", async () => (await lab.VmAsync("local")).State == VmState.Active);
-        var refusal = await lab.OnAsync("witness", $"! actorha vm move --offline local {Other(home)} 2>&1");
+        await lab.AwaitAlarmAsync("another disk of the same name");
+        var refusal = await lab.OnAsync("witness", $"! actorha vm move --offline local {Other(host)} 2>&1");
         Expect(refusal.Contains("another disk of the same name", StringComparison.Ordinal), $"the refusal has another reason: {refusal}");
         var after = await lab.VmAsync("local");
-        Expect(after.State == VmState.Active && after.Host == home, $"local no longer runs on {home}");
+        Expect(after.State == VmState.Active && after.Host == host, $"local no longer runs on {host}");
     }
 }
