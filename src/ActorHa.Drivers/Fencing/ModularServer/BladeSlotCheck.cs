@@ -9,12 +9,15 @@ namespace ActorHa.Drivers.Fencing.ModularServer;
 /// Proves that a slot is the host's, before fencing is armed: a wrong slot would kill the survivor. The chassis knows no
 /// host names, but it knows the network addresses in each slot (bladeNicTable).
 /// </summary>
-internal sealed class BladeSlotCheck(ModularServerChassis chassis, int slot, TimedBladeReader reader)
+internal sealed class BladeSlotCheck(
+    ModularServerChassis chassis, int slot, Func<TimeSpan, CancellationToken, Task<(PowerReading Reading, TimeSpan RoundTrip)>> readAsync)
 {
     /// <summary>Rows of the NIC table that are read at most: six slots hold far fewer.</summary>
     private const int MaxNics = 128;
 
-    /// <summary>The requests of a check get this many timeouts, because the chassis serves all members one after the other.</summary>
+    /// <summary>
+    /// The requests after the reading get this many timeouts. The chassis has just answered, but it serves all members one after the other.
+    /// </summary>
     private const int TimeoutsOfARequest = 4;
 
     private readonly SnmpWriteAccessCheck _writeCheck = new(chassis, slot);
@@ -23,20 +26,17 @@ internal sealed class BladeSlotCheck(ModularServerChassis chassis, int slot, Tim
 
     public async Task<ProtectionCheck> RunAsync(IReadOnlyList<string> hostMacs, bool mayWrite, TimeSpan timeout, CancellationToken cancel)
     {
-        var requestTimeout = timeout * TimeoutsOfARequest;
-        var (reading, roundTrip, _) = await reader.ReadOnceAsync(requestTimeout, cancel);
+        var (reading, roundTrip) = await readAsync(timeout, cancel);
         ProtectionCheck Not(string why) => new(false, why, roundTrip);
-        ProtectionCheck NotReadable() => Not($"the power of slot {slot} cannot be read: {reading.Detail}");
+        var requestTimeout = timeout * TimeoutsOfARequest;
 
-        if (reading.Power == Power.Unknown) return NotReadable();
-        var wasSlow = roundTrip > timeout;
+        if (reading.Power == Power.Unknown) return Not($"the power of slot {slot} cannot be read: {reading.Detail}");
         // Check an empty slot too. If the host is in another slot, a blade that is inserted here later would report power off for it.
         var empty = reading.Power == Power.Absent ? $"slot {slot} is empty ({reading.Detail})" : null;
 
         var (rows, fault) = await chassis.Manager.WalkRowByRowAsync(ModularServerMib.Nics, MaxNics, requestTimeout, cancel);
         FenceDeviceTrace.Snmp(rows);
-        var hint = wasSlow ? $"; {TimedBladeReader.SlownessHint}" : "";
-        if (fault is not null) return Not(empty ?? $"the network addresses cannot be read: {ModularServerMib.Why(fault)}{hint}");
+        if (fault is not null) return Not(empty ?? $"the network addresses cannot be read: {ModularServerMib.Why(fault)}");
         if (rows.FirstOrDefault(row => ModularServerMib.Nic(row) is null) is { } odd)
             return Not(empty ?? $"a network address cannot be read: {odd.Name}");
         var nics = rows.Select(row => ModularServerMib.Nic(row)!.Value)
@@ -48,10 +48,6 @@ internal sealed class BladeSlotCheck(ModularServerChassis chassis, int slot, Tim
             ? await _writeCheck.RunAsync(requestTimeout, cancel)
             : (SnmpWriteAccess.NotKnown, "whether the user may write is not checked in observe mode");
         if (may == SnmpWriteAccess.No) return Not(said);
-
-        // The speed is judged last, when members that began their checks at the same time are done too.
-        if (wasSlow) (reading, roundTrip, _) = await reader.ReadInTimeAsync(timeout, cancel);
-        if (reading.Power == Power.Unknown) return NotReadable();
         if (Changed() is { } changed) return Not(changed);
         string[] notes = [.. said.Length > 0 ? new[] { said } : [], .. Notes()];
         var detail = string.Join("; ", [$"{reading.Detail}; slot {slot} has the host's network addresses", .. notes]);

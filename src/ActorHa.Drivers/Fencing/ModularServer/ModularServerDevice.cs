@@ -15,8 +15,19 @@ public sealed record ModularServerStamp(EngineMoment Moment, long TakenAt) : Swi
 /// <summary>One slot of an Intel Modular Server, switched over SNMPv3.</summary>
 public sealed class ModularServerDevice : IFenceDevice
 {
+    private const string SlownessHint = "if it is only slow, increase cluster.timers.device-patience";
+    private const int TriesOfACheck = 3;
+
+    /// <summary>With their pauses, these outlast the checks of two other members at one answer a second.</summary>
+    private const int TriesWhileBusy = 8;
+
+    /// <summary>
+    /// For each answer of the first contact, when a slow chassis also answers copies of the requests. This holds up no power-off, because
+    /// there is no stamp before that contact.
+    /// </summary>
+    private static readonly TimeSpan FirstContactTimeout = TimeSpan.FromSeconds(10);
+
     private readonly ModularServerChassis _chassis;
-    private readonly TimedBladeReader _reader;
     private readonly BladeSlotCheck _check;
     private readonly int _slot;
 
@@ -24,8 +35,7 @@ public sealed class ModularServerDevice : IFenceDevice
     {
         _chassis = chassis;
         _slot = slot;
-        _reader = new TimedBladeReader(chassis, AskForPowerAsync);
-        _check = new BladeSlotCheck(chassis, slot, _reader);
+        _check = new BladeSlotCheck(chassis, slot, ReadForCheckAsync);
     }
 
     /// <inheritdoc/>
@@ -89,8 +99,35 @@ public sealed class ModularServerDevice : IFenceDevice
     /// <summary>Does nothing: all slots share the chassis, which its creator disposes of.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    /// <inheritdoc cref="TimedBladeReader.ReadInTimeAsync"/>
-    internal Task<TimedReading> ReadForCheckAsync(TimeSpan timeout, CancellationToken cancel) => _reader.ReadInTimeAsync(timeout, cancel);
+    /// <summary>
+    /// Reads the power, and asks again after a timeout, because the chassis may be busy with another member's check. Each try has the
+    /// timeout of a fence, so a chassis that is too slow for a fence fails. Late answers tell a busy chassis from a silent one.
+    /// </summary>
+    internal async Task<(PowerReading Reading, TimeSpan RoundTrip)> ReadForCheckAsync(TimeSpan timeout, CancellationToken cancel)
+    {
+        if (_chassis.Manager.Now is null)
+        {
+            var first = await ReadAsync(timeout > FirstContactTimeout ? timeout : FirstContactTimeout, cancel);
+            if (_chassis.Manager.Now is null) return (first, TimeSpan.Zero);
+        }
+
+        var lateAnswersBefore = _chassis.LateAnswers;
+        for (var tries = 1; ; tries++)
+        {
+            var began = _chassis.Time.GetTimestamp();
+            var answer = await AskForPowerAsync(timeout, cancel);
+            var roundTrip = _chassis.Time.GetElapsedTime(began);
+            var reading = ModularServerMib.Read(answer, _chassis.Options.Serial);
+            if (answer is not SnmpAnswer.NoAnswer) return (reading, roundTrip);
+
+            var isBusy = _chassis.LateAnswers > lateAnswersBefore;
+            var wasLastTry = tries >= (isBusy ? TriesWhileBusy : TriesOfACheck);
+            if (wasLastTry) return (reading with { Detail = $"{reading.Detail}; {SlownessHint}" }, roundTrip);
+
+            // Each try that is given up still takes the chassis' time, so the others would hardly advance without a pause.
+            if (isBusy) await Task.Delay(timeout * 2, _chassis.Time, cancel);
+        }
+    }
 
     private async Task<SnmpAnswer> AskForPowerAsync(TimeSpan timeout, CancellationToken cancel)
     {
