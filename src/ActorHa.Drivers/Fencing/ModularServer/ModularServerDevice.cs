@@ -18,7 +18,7 @@ public sealed class ModularServerDevice : IFenceDevice
     private const string SlownessHint = "if it is only slow, increase cluster.timers.device-patience";
     private const int TriesOfACheck = 3;
 
-    /// <summary>With their pauses, these outlast the checks of two other members at one answer a second.</summary>
+    /// <summary>With their pauses, these tries take about 45 s, in which other members can end their checks.</summary>
     private const int TriesWhileBusy = 8;
 
     /// <summary>
