@@ -68,16 +68,15 @@ public sealed class SnmpManager : IAsyncDisposable
     public int ClockWentBack => _session.ClockWentBack;
 
     /// <summary>
-    /// Whether a request's timeout begins again with each answer that it has waited for: to the request before it in the queue, and to
-    /// each step of a discovery. A call to a silent device takes no longer for that.
+    /// Whether other clients use the device too, and it serves one request at a time. Timeouts and retries then follow the device's speed.
+    /// A timeout also begins again with each answer that a request has waited for: to the request before it in the queue, and to each step
+    /// of a discovery.
     /// </summary>
-    public bool RestartsTimeoutAtAnswers { get; init; }
-
-    /// <summary>
-    /// Silence before a request is repeated while the device has never answered; null = as for other requests. Several new clients with
-    /// short pauses would send a slow device more copies than it can answer.
-    /// </summary>
-    public TimeSpan? FirstContactRetry { get; init; }
+    public bool IsDeviceShared
+    {
+        get => _pace.IsDeviceShared;
+        init => _pace.IsDeviceShared = value;
+    }
 
     /// <summary>Which version it speaks.</summary>
     public SnmpVersion Version => _session.Version;
@@ -86,6 +85,9 @@ public sealed class SnmpManager : IAsyncDisposable
 
     /// <summary>Datagrams that were not trusted.</summary>
     public DropCounters Dropped { get; } = new();
+
+    /// <summary>The timeout that a request gets now if its caller asks for this one. See <see cref="IsDeviceShared"/>.</summary>
+    public TimeSpan TimeoutFor(TimeSpan patience) => _pace.Timeout(patience);
 
     /// <summary>Reads values, all in one PDU: what is answered was so at one moment.</summary>
     public Task<SnmpAnswer> GetAsync(IReadOnlyList<Oid> names, TimeSpan patience, CancellationToken cancel = default) =>
@@ -162,13 +164,15 @@ public sealed class SnmpManager : IAsyncDisposable
 
     private async Task<SnmpAnswer> QueueAsync(PendingSnmpRequest question, TimeSpan patience, CancellationToken cancel)
     {
-        using var over = new CancellationTokenSource(patience, _time);
+        var timeout = TimeoutFor(patience);
+        using var over = new CancellationTokenSource(timeout, _time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancel, _closed.Token);
         string Why(string otherwise) =>
             _closed.IsCancellationRequested ? "the manager is closed" : cancel.IsCancellationRequested ? "cancelled" : otherwise;
         void RestartTimeout()
         {
-            if (RestartsTimeoutAtAnswers) over.CancelAfter(patience);
+            timeout = TimeoutFor(patience);
+            if (IsDeviceShared) over.CancelAfter(timeout);
         }
         try
         {
@@ -181,7 +185,7 @@ public sealed class SnmpManager : IAsyncDisposable
         try
         {
             if (_unansweredSince is null) RestartTimeout();
-            var answer = await InTurnAsync(question, patience, RestartTimeout, end.Token);
+            var answer = await InTurnAsync(question, timeout, RestartTimeout, end.Token);
             return answer is SnmpAnswer.NoAnswer none ? none with { Why = Why(none.Why) } : answer;
         }
         finally
@@ -193,7 +197,7 @@ public sealed class SnmpManager : IAsyncDisposable
     private async Task<SnmpAnswer> InTurnAsync(PendingSnmpRequest question, TimeSpan patience, Action restartTimeout, CancellationToken end)
     {
         var why = $"no answer within {patience.TotalSeconds:0.###} s";
-        var pause = _pace.HasBeenAnswered ? _pace.First : FirstContactRetry ?? _pace.First;
+        var pause = _pace.First;
         var began = _time.GetTimestamp();
         while (!end.IsCancellationRequested)
         {

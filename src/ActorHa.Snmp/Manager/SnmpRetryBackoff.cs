@@ -7,6 +7,15 @@ namespace ActorHa.Snmp.Manager;
 /// <param name="first">Pause while nothing is known of the device.</param>
 internal sealed class SnmpRetryBackoff(TimeSpan first)
 {
+    /// <summary>An answer of a shared device may take this many times as long as the last, because other clients may come first.</summary>
+    private const int SharedMargin = 4;
+
+    /// <summary>A shared device gets at most this many times the caller's timeout.</summary>
+    private const int MaxTimeouts = 5;
+
+    /// <summary>Several new clients with short pauses would send a slow device more copies than it can answer.</summary>
+    private static readonly TimeSpan FirstContactPause = TimeSpan.FromSeconds(2);
+
     /// <summary>Pauses grow to this, unless the device itself is slower.</summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
@@ -16,13 +25,35 @@ internal sealed class SnmpRetryBackoff(TimeSpan first)
     /// </summary>
     private static readonly TimeSpan MaxResponseTime = TimeSpan.FromMinutes(1);
 
-    private TimeSpan _answered;
+    // The time that the last answer took, in ticks; negative before the first. Callers that wait in the queue read it too.
+    private long _answeredTicks = -1;
 
-    /// <summary>Whether anything is known of the device's speed.</summary>
-    public bool HasBeenAnswered { get; private set; }
+    /// <inheritdoc cref="SnmpManager.IsDeviceShared"/>
+    public bool IsDeviceShared { get; set; }
 
-    /// <summary>The first pause of a request: twice what the last answer took.</summary>
-    public TimeSpan First => _answered * 2 > first ? _answered * 2 : first;
+    /// <summary>The first pause of a request.</summary>
+    public TimeSpan First
+    {
+        get
+        {
+            if (IsDeviceShared && _answeredTicks < 0) return FirstContactPause;
+            return ExpectedWithin > first ? ExpectedWithin : first;
+        }
+    }
+
+    /// <summary>How long the next answer may take, to judge by the last.</summary>
+    private TimeSpan ExpectedWithin => TimeSpan.FromTicks(Volatile.Read(ref _answeredTicks) * (IsDeviceShared ? SharedMargin : 2));
+
+    /// <summary>
+    /// The timeout of a request. One that is given up still takes the device's time, so with too short a timeout, clients that ask again
+    /// would keep a shared device busy with answers that nobody waits for.
+    /// </summary>
+    public TimeSpan Timeout(TimeSpan shortest)
+    {
+        if (!IsDeviceShared || ExpectedWithin <= shortest) return shortest;
+        var longest = shortest * MaxTimeouts;
+        return ExpectedWithin < longest ? ExpectedWithin : longest;
+    }
 
     /// <summary>The pause after one that passed in silence.</summary>
     public TimeSpan After(TimeSpan pause) => pause * 2 < MaxPause ? pause * 2 : pause > MaxPause ? pause : MaxPause;
@@ -30,9 +61,5 @@ internal sealed class SnmpRetryBackoff(TimeSpan first)
     /// <summary>
     /// An answer came this long after the try that it answers; where that cannot be told, after the request was first sent.
     /// </summary>
-    public void Answered(TimeSpan after)
-    {
-        _answered = after < MaxResponseTime ? after : MaxResponseTime;
-        HasBeenAnswered = true;
-    }
+    public void Answered(TimeSpan after) => Volatile.Write(ref _answeredTicks, Math.Min(after.Ticks, MaxResponseTime.Ticks));
 }

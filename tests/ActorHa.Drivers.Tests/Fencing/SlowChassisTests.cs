@@ -92,11 +92,39 @@ public sealed class SlowChassisTests : IAsyncLifetime
         Assert.All(checks, check => Assert.True(check.Ready, check.Detail));
     }
 
+    /// <summary>After a power failure, the other members check the chassis and read a silent host's power without a pause.</summary>
+    [Theory, Trait("Length", "Long")]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_slow_chassis_that_two_other_members_keep_busy_still_fences(int secondsForAnAnswer)
+    {
+        var timeout = new Timers().DevicePatience;
+        await using ModularServerChassis witness = Open(), otherHost = Open();
+        _faults.Delay = TimeSpan.FromSeconds(secondsForAnAnswer);
+        foreach (var member in (ModularServerChassis[])[_chassis, witness, otherHost]) await member.Plug(1).ReadAsync(Generous, default);
+
+        using var fenced = new CancellationTokenSource();
+        Task[] others = [WatchAsync(witness), WatchAsync(otherHost), witness.Plug(2).CheckAsync(MacsOfOne, timeout, fenced.Token)];
+        var reading = Device.ReadAsync(timeout, default);
+        var command = await Device.ForceOffAsync(Device.Stamp(), timeout, default);
+        PowerReading[] proof = [await Device.ReadAsync(timeout, default), await Device.ReadAsync(timeout, default)];
+        await fenced.CancelAsync();
+        await Task.WhenAll([reading, .. others]);
+
+        Assert.True(command.Result == SwitchResult.Answered, command.Detail);
+        Assert.All(proof, one => Assert.True(one.Power == Power.Off, one.Detail));
+
+        async Task WatchAsync(ModularServerChassis member)
+        {
+            while (!fenced.IsCancellationRequested) await member.Plug(1).ReadAsync(timeout, fenced.Token);
+        }
+    }
+
     [Fact]
     public async Task A_chassis_that_is_too_slow_for_a_fence_fails_the_check_which_names_the_key()
     {
         await Device.ReadAsync(Generous, default);
-        _faults.Delay = Short * 2;
+        _faults.Delay = Short * 6;
         var check = await Device.CheckAsync(MacsOfOne, Short, default);
         Assert.False(check.Ready);
         Assert.EndsWith("increase cluster.timers.device-patience", check.Detail, StringComparison.Ordinal);

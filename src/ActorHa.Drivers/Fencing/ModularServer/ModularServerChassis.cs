@@ -23,11 +23,7 @@ public sealed class ModularServerChassis : IAsyncDisposable
         Hint = new([password, privacyPassword]);
         Time = time ?? BootClock.Instance;
         var user = new UsmUser(options.User, options.Auth, password, options.Priv, privacyPassword);
-        _manager = new SnmpManager(options.Address, user, time: Time)
-        {
-            RestartsTimeoutAtAnswers = true,
-            FirstContactRetry = TimeSpan.FromSeconds(2),
-        };
+        _manager = new SnmpManager(options.Address, user, time: Time) { IsDeviceShared = true };
     }
 
     /// <summary>The chassis' address and SNMP user.</summary>
@@ -41,9 +37,6 @@ public sealed class ModularServerChassis : IAsyncDisposable
 
     /// <summary>Counts the datagrams that were rejected.</summary>
     public DropCounters Dropped => _manager.Dropped;
-
-    /// <summary>Counts the answers to requests that had ended.</summary>
-    internal long LateAnswers => Dropped[DropReason.NotAsked];
 
     internal SnmpManager Manager => _manager;
 

@@ -18,9 +18,6 @@ public sealed class ModularServerDevice : IFenceDevice
     private const string SlownessHint = "if it is only slow, increase cluster.timers.device-patience";
     private const int TriesOfACheck = 3;
 
-    /// <summary>With their pauses, these tries take about 45 s, in which other members can end their checks.</summary>
-    private const int TriesWhileBusy = 8;
-
     /// <summary>
     /// For each answer of the first contact, when a slow chassis also answers copies of the requests. This holds up no power-off, because
     /// there is no stamp before that contact.
@@ -68,6 +65,7 @@ public sealed class ModularServerDevice : IFenceDevice
     public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel)
     {
         var calledAt = _chassis.Time.GetTimestamp();
+        var timeout = _chassis.Manager.TimeoutFor(patience);
         // Without a stamp, nothing would limit how long this command can still take effect.
         if (stamp is null) return NotSent("no stamp: the chassis has not been heard yet");
         if (stamp is not ModularServerStamp(var moment, var takenAt))
@@ -76,7 +74,7 @@ public sealed class ModularServerDevice : IFenceDevice
 
         return SwitchAsync(ModularServerMib.SwitchOff, moment, patience, WhyNotSend, cancel);
 
-        string? WhyNotSend() => WhyStampExpired(takenAt) ?? WhyTimedOut(calledAt, patience);
+        string? WhyNotSend() => WhyStampExpired(takenAt) ?? WhyTimedOut(calledAt, timeout);
 
         static Task<SwitchAnswer> NotSent(string reason) => Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, reason));
     }
@@ -101,7 +99,7 @@ public sealed class ModularServerDevice : IFenceDevice
 
     /// <summary>
     /// Reads the power, and asks again after a timeout, because the chassis may be busy with another member's check. Each try has the
-    /// timeout of a fence, so a chassis that is too slow for a fence fails. Late answers tell a busy chassis from a silent one.
+    /// timeout of a fence, so a chassis that is too slow for a fence fails.
     /// </summary>
     internal async Task<(PowerReading Reading, TimeSpan RoundTrip)> ReadForCheckAsync(TimeSpan timeout, CancellationToken cancel)
     {
@@ -111,7 +109,6 @@ public sealed class ModularServerDevice : IFenceDevice
             if (_chassis.Manager.Now is null) return (first, TimeSpan.Zero);
         }
 
-        var lateAnswersBefore = _chassis.LateAnswers;
         for (var tries = 1; ; tries++)
         {
             var began = _chassis.Time.GetTimestamp();
@@ -119,13 +116,7 @@ public sealed class ModularServerDevice : IFenceDevice
             var roundTrip = _chassis.Time.GetElapsedTime(began);
             var reading = ModularServerMib.Read(answer, _chassis.Options.Serial);
             if (answer is not SnmpAnswer.NoAnswer) return (reading, roundTrip);
-
-            var isBusy = _chassis.LateAnswers > lateAnswersBefore;
-            var wasLastTry = tries >= (isBusy ? TriesWhileBusy : TriesOfACheck);
-            if (wasLastTry) return (reading with { Detail = $"{reading.Detail}; {SlownessHint}" }, roundTrip);
-
-            // Each try that is given up still takes the chassis' time, so the others would hardly advance without a pause.
-            if (isBusy) await Task.Delay(timeout * 2, _chassis.Time, cancel);
+            if (tries == TriesOfACheck) return (reading with { Detail = $"{reading.Detail}; {SlownessHint}" }, roundTrip);
         }
     }
 
