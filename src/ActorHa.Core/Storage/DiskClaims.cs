@@ -38,7 +38,8 @@ public static class DiskClaims
 
     /// <summary>
     /// A guest that was running when it was added has claimed no disks, so their identities reach the journal only with its host's next
-    /// look. Until then, this host's own look at that VM's disks counts.
+    /// look. Until then, this host's own look at that VM's disks counts. A look follows the definition, which may lack a disk of the guest
+    /// until the guest's process is recorded.
     /// </summary>
     private static string? WhyNewVmMayUse(ClusterState s, View v, VmName vm, DiskFacts facts)
     {
@@ -49,7 +50,8 @@ public static class DiskClaims
             if (!MayRunUnidentified(s, other, state)) continue;
 
             var look = v.Storage.GetValueOrDefault(other);
-            if (look is null && IsJustAdded(v, state)) return $"waits for the first look at the disks of {other}, which was just added";
+            var isOfProcess = look is not null && state.Epoch != Epoch.None && DiskFactRules.IsOfItsProcess(state, look);
+            if (!isOfProcess && IsJustAdded(v, state)) return $"waits for the first look at the disks of {other}, which was just added";
 
             var shared = DiskIds.Of(look?.Identities ?? []).Names.Intersect(DiskIds.Of(facts.Identities).Names);
             if (shared.FirstOrDefault() is { } disk) return new DiskConflict(disk, other, Host: null).Reason;

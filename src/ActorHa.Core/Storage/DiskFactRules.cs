@@ -118,7 +118,7 @@ internal static class DiskFactRules
     /// <summary>
     /// Otherwise the VM has had another process since, or its process has other disks than the definition that was looked at.
     /// </summary>
-    private static bool IsOfItsProcess(VmState state, DiskFacts facts) => facts.AsOf >= state.Since && state.Writes is null;
+    public static bool IsOfItsProcess(VmState state, DiskFacts facts) => facts.AsOf >= state.Since && state.Writes is null;
 
     /// <summary>A guest that people run during maintenance counts before the journal's owner, which may be a host that is down.</summary>
     private static bool IsLastWriter(ClusterState real, View v, VmName vm, DiskFacts facts)

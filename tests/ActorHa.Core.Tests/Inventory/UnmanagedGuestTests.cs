@@ -114,6 +114,28 @@ public sealed class UnmanagedGuestTests
     }
 
     [Fact]
+    public void A_look_at_a_new_running_vm_does_not_count_if_it_is_older_than_the_record_of_its_process()
+    {
+        var claim = new ClaimDisks(Mail, new() { Identities = [new("base", "wwid-1", IsExact: true)] }, "agent");
+        var c = Case.TheSite().And(OtherHostHasTheDisk).As(A).Later(1).And(new HostReleased(A, "root"))
+            .With(s => s.With(Lists, vm => vm with { Added = s.Index, Since = s.Index }));
+        LookedAt(c.State.Index - 1).Commands(claim).ThenNothing("waits for the first look at the disks of lists");
+        LookedAt(c.State.Index).Commands(claim).ThenRecords<VmStorageRecorded>();
+
+        Case LookedAt(long index) => c.Sees(v => v with { Storage = v.Storage.SetItem(Lists, new() { AsOf = index }) });
+    }
+
+    [Fact]
+    public void A_look_at_a_new_vm_does_not_count_before_the_hosts_have_reported_its_process()
+    {
+        var claim = new ClaimDisks(Mail, new() { Identities = [new("base", "wwid-1", IsExact: true)] }, "agent");
+        var c = Case.TheSite().And(OtherHostHasTheDisk).As(A).Later(1).And(new HostReleased(A, "root"))
+            .With(s => s.With(Lists, _ => new VmState { Added = s.Index }));
+        var looked = c.Sees(v => v with { Storage = v.Storage.SetItem(Lists, new() { AsOf = c.State.Index }) });
+        looked.Commands(claim).ThenNothing("waits for the first look at the disks of lists");
+    }
+
+    [Fact]
     public void An_unmanaged_guests_disks_stay_recorded_while_it_runs_and_its_host_cannot_tell()
     {
         var c = WithWebOn(B, Web with { DiskIds = new(["wwid-1"]) });
