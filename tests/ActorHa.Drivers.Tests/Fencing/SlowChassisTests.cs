@@ -104,7 +104,7 @@ public sealed class SlowChassisTests : IAsyncLifetime
         foreach (var member in (ModularServerChassis[])[_chassis, witness, otherHost]) await member.Plug(1).ReadAsync(Generous, default);
 
         using var fenced = new CancellationTokenSource();
-        Task[] others = [WatchAsync(witness), WatchAsync(otherHost), witness.Plug(2).CheckAsync(MacsOfOne, timeout, fenced.Token)];
+        Task[] others = [WatchAsync(witness), WatchAsync(otherHost), witness.Plug(2).CheckAsync(MacsOfOne, timeout, default)];
         var reading = Device.ReadAsync(timeout, default);
         var command = await Device.ForceOffAsync(Device.Stamp(), timeout, default);
         PowerReading[] proof = [await Device.ReadAsync(timeout, default), await Device.ReadAsync(timeout, default)];
