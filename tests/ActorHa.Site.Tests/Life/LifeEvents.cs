@@ -190,7 +190,7 @@ internal sealed class LifeEvents(
     private async Task<EventPrice> LeaveOneOffAfterUpsAsync()
     {
         var late = (await HostOfMailAsync()).Name;
-        await Console.TryAsync(late, $"vm move lists {SiteMachines.Hosts.Single(host => host != late)}");
+        await Console.TryAsync(late, $"vm move lists {SiteMachines.Hosts.Single(host => host != late)} --wait");
         await settle();
         await Console.ExecuteAsync(late, "timeout 2 actorha cluster stop --yes --for 30m");
         await Task.WhenAll(SiteMachines.Hosts.Select(host => Console.ExecuteAsync(host, "systemctl poweroff")));
