@@ -23,6 +23,9 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
     private ClusterConfig _config = ClusterConfig.None;
     private bool _isAccepted;
 
+    /// <summary>The clock error in the snapshot of the last takeover, which a run may replace before the VM starts.</summary>
+    private TimeSpan? _takenOverClockError;
+
     /// <summary>A person has moved the configuration, and the journal does not name that host as the source yet.</summary>
     private bool _isMovedByHand;
 
@@ -33,7 +36,11 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         var changes = entry.Events.OfType<VmSourceChanged>().Where(e => e.Vm == replication.Vm).ToList();
         _stated.AddRange(changes);
         _withinBound.AddRange(changes.Where(e => e.Loss <= _config.Vms.GetValueOrDefault(e.Vm)?.MaxDataLoss).Select(e => e.At));
-        if (changes.Count > 0) _isMovedByHand = false;
+        if (changes is [.., var last])
+        {
+            _isMovedByHand = false;
+            _takenOverClockError = replication.PoolOf(World.Member(last.Host)).Disks[0]?.Snapshots.LastOrDefault()?.ClockError;
+        }
         // In observe mode only people fail over. They may have run the VM on the old source again before an entry could say so.
         _isAccepted |= State.IsObserving && changes.Exists(change => LacksWrites(change.Host));
         _givenUp.UnionWith(entry.Events.OfType<KeptCopyGivenUp>().Where(e => e.Vm == replication.Vm).Select(e => e.Copy));
@@ -67,7 +74,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         if (process.ByHand && IsOutdated(host)) return;
         var lost = _newest.Except(first.Writes.Intersect(second.Writes));
         var newest = first.Snapshots.LastOrDefault();
-        var ahead = (newest?.ClockError ?? TimeSpan.Zero) - host.Machine.WallError;
+        var ahead = (_takenOverClockError ?? newest?.ClockError ?? TimeSpan.Zero) - host.Machine.WallError;
 
         // A single write, such as a rollback, is as far from the replica as the time since its snapshot.
         var sent = newest?.Snapshot.TakenAt - newest?.ClockError;
@@ -77,6 +84,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         Wrote(host);
         (_isAccepted, _newest) = (false, _newest.Except(lost));
         _stated.Clear();
+        _takenOverClockError = null;
     }
 
     public void Overwritten(SimMember host, int disk, SimVolume old, bool isByPeople)
