@@ -110,6 +110,8 @@ public sealed class LibvirtTests(LibvirtSite site, ITestOutputHelper output) : S
         await VirshAsync("applejack", $"snapshot-create-as lists night --disk-only --reuse-external --diskspec vdb,file={overlay}");
         await RecordedAsync("VmDisksChanged", overlay);
         await RecordedAsync("VmSnapshotsRecorded", "lists");
+        // The lab's shared folder is on a local file system, so only the overlay's recorded ID shows that both hosts have the same file.
+        await RecordedAsync("VmStorageRecorded", overlay);
         // The file that was applied before knows nothing of it.
         var unchanged = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
         await Site.ConfigureAsync(unchanged.Replace("priority = 60", "priority = 61", StringComparison.Ordinal));
