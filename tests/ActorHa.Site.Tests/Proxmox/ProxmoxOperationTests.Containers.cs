@@ -192,7 +192,7 @@ public sealed partial class ProxmoxOperationTests
     {
         var before = Writes().Count;
         await AwaitAsync($"wiki to write on {host}", async () =>
-            Writes() is [.., [var node, var run, _]] all && all.Count > before && node == host && run != not
+            Writes() is [.., [var node, var run, _, _]] all && all.Count > before && node == host && run != not
             && await Site.VmAsync("wiki") is { State: VmState.Active, Wanted: true, Move: null } now && now.Host == host
             && await IsSettledAsync("wiki"));
         return Writes()[^1][1];
