@@ -32,14 +32,15 @@ public sealed class DoubtfulDeviceTests(DoubtfulDeviceSite site, ITestOutputHelp
     [SiteFact]
     public async Task Case_24_an_answer_that_comes_too_late_is_no_evidence()
     {
-        // Made at once and sent after 3 s: each says off of a host that is on, and comes when device-patience (2 s) is over,
-        // while later questions and SETs are out.
+        // Each answer is made at once, and says off of a host that is on. It comes after the longest timeout, which is five times
+        // device-patience (2 s), while later requests are waiting.
+        var delay = TimeSpan.FromSeconds(11);
         await Lab.ChassisAsync("ignores-set", "on");
         await Lab.ChassisAsync("lies", "on");
-        await Lab.ChassisAsync("late", "3000");
+        await Lab.ChassisAsync("late", $"{delay.TotalMilliseconds}");
         var fault = await Lab.FreezeAsync("applejack");
         await UntilAsync("a SET to be sent", async () => (await EventsAsync("witness")).Any(e => e.Name == "FenceSwitching"));
-        await NothingMovesAsync(Long);
+        await NothingMovesAsync(delay * 3);
         Assert.Equal("silent", await VerdictAsync());
         Assert.False(await IsOffAsync("applejack"));
         Assert.Contains((await Lab.StatusAsync()).ChassisAsked, q => q.AtMs > fault.AtMs);
