@@ -134,7 +134,7 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
         await Task.WhenAll(Members.Select(Lab.PowerOffAsync));
         var before = Notices().Count;
 
-        // pve1 is slow. It has power, so pve2 has to wait for it.
+        // pve1 is slow. It has power, so it gets five minutes to boot.
         await Lab.PowerOnAsync("pve1");
         await Lab.FreezeAsync("pve1");
         foreach (var member in Members.Skip(1)) await Lab.PowerOnAsync(member);
@@ -142,7 +142,12 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
         Assert.DoesNotContain("brake", (await Console.TryAsync("pve2", "status")).Text);
         await AssertHeadlineAsync("pve2", "pve2 has just booted", "boot-wait");
         await AwaitMailAsync("pve2");
-        Assert.DoesNotContain(Notices().Skip(before), notice => $"{notice["name"]}" is "brake" or "vm-down" or "vm-waits");
+
+        // The wait after the boot calls nobody. The guest is reported once, when it is overdue.
+        var notices = Notices().Skip(before).ToList();
+        notices.ForEach(notice => Say($"{notice["name"]}: {notice["text"]}"));
+        var alarm = Assert.Single(notices, notice => $"{notice["name"]}" is "brake" or "vm-down" or "vm-waits");
+        Assert.Contains("pve1 has been silent for more than 2 min", $"{alarm["text"]}");
         await AwaitHealthAsync();
         await StepAsync("witness", "actorha status");
     }
