@@ -2,6 +2,9 @@
 
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 artifacts=$repository/artifacts/bin
+# The package carries this file among its documents, without the project's files.
+[ ! -e "$repository/Directory.Build.props" ] ||
+  framework=$(sed -n 's|.*<TargetFramework>\(.*\)</TargetFramework>.*|\1|p' "$repository/Directory.Build.props")
 
 # Settings of the .NET runtime; numbers are hexadecimal. By default it profiles and recompiles each method after 30 calls, which can take
 # half the processor time of a process that runs for a minute.
@@ -122,20 +125,20 @@ without_daemons() (
   "$@"
 )
 
-# find_dotnet: sets $dotnet to a .NET that can build this, version 10 or newer.
+# find_dotnet: sets $dotnet to a .NET that can build this.
 find_dotnet() {
-  local candidate version
+  local candidate version needed=${framework#net}
   for candidate in dotnet "${DOTNET_ROOT:-/nonexistent}/dotnet" /usr/share/dotnet/dotnet /usr/lib/dotnet/dotnet /usr/local/share/dotnet/dotnet "$HOME/.dotnet/dotnet"; do
     candidate=$(command -v "$candidate" 2>/dev/null) || continue
     # Outside the repository: its global.json would turn "too old" into an error of another kind.
     version=$(cd / && "$candidate" --version 2>/dev/null) || continue
-    if [ "${version%%.*}" -ge 10 ] 2>/dev/null; then
+    if [ "${version%%.*}" -ge "${needed%%.*}" ] 2>/dev/null; then
       dotnet=$candidate
       export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
       return
     fi
   done
-  fail "needs the .NET SDK 10 (https://dotnet.microsoft.com/download); none was found on PATH, in DOTNET_ROOT or at the usual places"
+  fail "needs the .NET SDK $needed (https://dotnet.microsoft.com/download); none was found on PATH, in DOTNET_ROOT or at the usual places"
 }
 
 product_version() { sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$repository/Directory.Build.props"; }
@@ -170,7 +173,7 @@ test_program() {
   local project=$repository/tests/$1 log began
   shift
   find_dotnet
-  program=$project/bin/Release/net10.0/$(basename "$project").dll
+  program=$project/bin/Release/$framework/$(basename "$project").dll
   if [ -e "$program" ] && [ -z "$(find "$project" "$repository"/Directory.* "$@" -newer "$program" \
     -not -path '*/obj/*' -not -path '*/bin/*' -type f -print -quit)" ]; then
     return
@@ -188,7 +191,7 @@ test_program() {
 # that runs from there has them mapped.
 collect() {
   mkdir -p "$artifacts"
-  cp -R --remove-destination "$(folder_of "$1")/bin/Release/net10.0/." "$artifacts"
+  cp -R --remove-destination "$(folder_of "$1")/bin/Release/$framework/." "$artifacts"
 }
 
 # on_storage OPTION…: with --storage KIND among them, this process becomes the storage lab's bench.

@@ -58,7 +58,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          global-json-file: global.json
       - run: ops/publish build
       - uses: actions/upload-artifact@v7
         with:

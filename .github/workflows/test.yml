@@ -35,5 +35,5 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          global-json-file: global.json
       - run: ops/test ${{ inputs.release && '--release' || '' }}

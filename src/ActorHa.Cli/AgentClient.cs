@@ -47,7 +47,7 @@ public sealed class AgentClient(string socket, TimeSpan requestTimeout)
     {
         const string outcomeHint = "; the command may still have been accepted: see actorha history";
         return AskAsync<CommandResult>(
-            "POST", path, JsonSerializer.SerializeToUtf8Bytes(command, CompactJson.For<T>()), outcomeHint, cancel);
+            "POST", path, JsonSerializer.SerializeToUtf8Bytes(command, CompactJson.GetTypeInfo<T>()), outcomeHint, cancel);
     }
 
     /// <summary>Sends a request that a host carries out, which may take this long.</summary>
@@ -55,7 +55,7 @@ public sealed class AgentClient(string socket, TimeSpan requestTimeout)
     /// <exception cref="BadRequestException">The host has refused or failed.</exception>
     public Task<TAnswer> RequestAsync<TRequest, TAnswer>(string path, TRequest request, TimeSpan timeout, CancellationToken cancel) =>
         new AgentClient(socket, timeout) { StartWait = StartWait }
-            .AskAsync<TAnswer>("POST", path, JsonSerializer.SerializeToUtf8Bytes(request, Json.For<TRequest>()), "", cancel);
+            .AskAsync<TAnswer>("POST", path, JsonSerializer.SerializeToUtf8Bytes(request, Json.GetTypeInfo<TRequest>()), "", cancel);
 
     private async Task<T> AskAsync<T>(string method, string path, byte[]? json, string outcomeHint, CancellationToken cancel)
     {
@@ -63,7 +63,7 @@ public sealed class AgentClient(string socket, TimeSpan requestTimeout)
         {
             var (status, body) = await ExchangeWhenStartedAsync(method, path, json, cancel);
             if (status is >= 200 and < 300)
-                return JsonSerializer.Deserialize(body.Span, Json.For<T>()) ?? throw new JsonException("null");
+                return JsonSerializer.Deserialize(body.Span, Json.GetTypeInfo<T>()) ?? throw new JsonException("null");
             var text = Terminal.Plain(Problem(status, body));
             if (status is >= 400 and < 500) throw new BadRequestException(text);
             throw new NoAnswerException($"the agent cannot answer: {text}{outcomeHint}");
@@ -122,7 +122,7 @@ public sealed class AgentClient(string socket, TimeSpan requestTimeout)
     {
         try
         {
-            if (JsonSerializer.Deserialize(body.Span, Json.For<ApiProblem>()) is { Error.Length: > 0 } problem) return problem.Error;
+            if (JsonSerializer.Deserialize(body.Span, Json.GetTypeInfo<ApiProblem>()) is { Error.Length: > 0 } problem) return problem.Error;
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {

@@ -20,10 +20,6 @@ public static class CliJson
         TypeInfoResolver = JsonTypeInfoResolver.Combine(StatusJsonContext.Default, new DefaultJsonTypeInfoResolver()),
     };
 #endif
-
-    /// <summary>The contract of one message.</summary>
-    /// <exception cref="NotSupportedException">These settings do not know the type.</exception>
-    public static JsonTypeInfo<T> For<T>(this JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
 }
 
 /// <summary>Generated JSON metadata for the messages of the native program, including the types that they contain.</summary>

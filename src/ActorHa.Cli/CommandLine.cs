@@ -87,8 +87,8 @@ public sealed class CommandLine
         {
             var meant = UsageHints.Explain(parsed, _root);
             foreach (var why in meant is null ? parsed.Errors.Select(e => e.Message) : [meant])
-                await _terminal.Error.WriteLineAsync($"actorha: {Terminal.Plain(why)}");
-            await _terminal.Error.WriteLineAsync("actorha: run with --help for usage");
+                await _terminal.Error.WriteLineAsync($"actorha: {Terminal.Plain(why)}", CancellationToken.None);
+            await _terminal.Error.WriteLineAsync("actorha: run with --help for usage", CancellationToken.None);
             return ExitCodes.Bad;
         }
         var how = new InvocationConfiguration

@@ -157,7 +157,7 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
         new ManagedVmList(list).Ids(Driver).Where(vm => ScriptOf(vm) is { } script && IsOurs(script) && NoteOf(vm) is null);
 
     private bool AreNotesIncomplete(string list) =>
-        new ManagedVmList(list).Ids(Driver).Any() && !File.Exists(Path.Combine(_earlier, AllNoted));
+        new ManagedVmList(list).Ids(Driver).Count > 0 && !File.Exists(Path.Combine(_earlier, AllNoted));
 
     /// <summary>Before 0.5.0, a guest without a script of its own got no note. It needs one, or it would be taken for a clone.</summary>
     private string? CompleteNotes(string list)

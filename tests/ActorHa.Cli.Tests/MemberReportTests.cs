@@ -45,10 +45,10 @@ public sealed class MemberReportTests
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well;
         agent.Answers["GET /site"] = Site;
-        var with = JsonDocument.Parse((await Run.Plain(agent, "status", "--json")).Out).RootElement;
+        var with = JsonElement.Parse((await Run.Plain(agent, "status", "--json")).Out);
         Assert.Equal("applejack", with.GetProperty("site").GetProperty("members")[0].GetProperty("name").GetString());
         agent.Answers.TryRemove("GET /site", out _);
-        var without = JsonDocument.Parse((await Run.Plain(agent, "status", "--json")).Out).RootElement;
+        var without = JsonElement.Parse((await Run.Plain(agent, "status", "--json")).Out);
         foreach (var field in without.EnumerateObject().Where(f => f.Name != "site"))
             Assert.True(JsonElement.DeepEquals(field.Value, with.GetProperty(field.Name)), field.Name);
     }
@@ -64,7 +64,7 @@ public sealed class MemberReportTests
         Assert.Contains("  applejack     found it ready 12s ago: blade 2 reads on\n", text, StringComparison.Ordinal);
         Assert.Contains("  witness       FOUND IT NOT READY 4s ago: ims does not answer\n", text, StringComparison.Ordinal);
         Assert.EndsWith("no response from rainbowdash: version 0.1.0 has no word for others\n", text, StringComparison.Ordinal);
-        var json = JsonDocument.Parse((await Run.Plain(agent, "protection", "--json")).Out).RootElement;
+        var json = JsonElement.Parse((await Run.Plain(agent, "protection", "--json")).Out);
         Assert.Equal(["applejack", "rainbowdash"], json.EnumerateObject().Select(p => p.Name));
         Assert.False(json.GetProperty("rainbowdash").GetProperty("checks").GetProperty("witness").GetProperty("ready").GetBoolean());
     }

@@ -38,7 +38,7 @@ internal sealed class ClusterJoiner(
                         $"no member is left in management cluster {place.Number}",
                             await registry.BeginAsync(place.Number, place.Number + 1, stop));
             }
-            await Task.WhenAny(session.Ended, Task.Delay(tries < FastAttempts ? FastRetry : SlowRetry, stop));
+            await session.Ended.EndsWithinAsync(tries < FastAttempts ? FastRetry : SlowRetry, stop);
             stop.ThrowIfCancellationRequested();
         }
         return (null, null);

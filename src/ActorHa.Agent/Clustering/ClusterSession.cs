@@ -89,11 +89,11 @@ internal sealed class ClusterSession : IAsyncDisposable
         _mayEnd.TrySetResult(Done.Instance);
         if (!IsIn) return;
         var left = CoordinatedShutdown.Get(_actors).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
-        await Task.WhenAny(left, Task.Delay(LeaveWithin));
+        await left.EndsWithinAsync(LeaveWithin);
     }
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync() => await Task.WhenAny(_actors.Terminate(), Task.Delay(EndWithin));
+    public async ValueTask DisposeAsync() => await _actors.Terminate().EndsWithinAsync(EndWithin);
 
     private void StartServices(IReadOnlyCollection<IClusterService> services)
     {

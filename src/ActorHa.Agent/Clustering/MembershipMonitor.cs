@@ -46,7 +46,7 @@ internal sealed class MembershipMonitor(
                     new ClusterSystemState(
                         session.Generation, "", settings.Peers.Keys.ToImmutableSortedDictionary(p => p, p => WhyAway(there, p))));
                 if (await CompareAsync(new SiteClaim(session.Generation, there.Count), stop) is { } newer) return newer;
-                await Task.WhenAny(session.Ended, Task.Delay(CheckInterval, stop));
+                await session.Ended.EndsWithinAsync(CheckInterval, stop);
                 if (stop.IsCancellationRequested) return "the agent stops";
                 if (session.Ended.IsCompleted) return await session.Ended;
                 if (certificates.WhyOver() is { } bad) return bad;

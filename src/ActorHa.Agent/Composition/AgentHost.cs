@@ -110,7 +110,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         await _agent.Actors.DisposeAsync();
         _heartbeats.Dispose();
         await _fencing.DisposeAsync();
-        await Task.WhenAny(_background, Task.Delay(TimeSpan.FromSeconds(2)));
+        await _background.EndsWithinAsync(TimeSpan.FromSeconds(2));
         _notifications.Dispose();
         _history.Dispose();
         await _agent.Parts.Dispose();

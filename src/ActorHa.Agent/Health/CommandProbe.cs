@@ -42,7 +42,7 @@ internal static class CommandProbe
                 _ = program.StandardError.BaseStream.CopyToAsync(Stream.Null, timeout.Token);
                 await program.WaitForExitAsync(timeout.Token);
                 if (program.ExitCode == 0) return ProbeAnswer.Ok;
-                await Task.WhenAny(output, Task.Delay(OutputWithin, cancel));
+                await output.EndsWithinAsync(OutputWithin, cancel);
                 var said = output is { IsCompletedSuccessfully: true, Result.Length: > 0 } ? $": {output.Result}" : "";
                 // An exit code does not say whether the guest was reached.
                 var outcome = CannotCheck.Contains(program.ExitCode) ? ProbeOutcome.Unknown : ProbeOutcome.Unreachable;

@@ -32,7 +32,7 @@ public sealed class HookRequestHandler(IFollowsOperations? hypervisor, Func<Comm
     {
         // Without a majority, the journal and the hypervisor's own files may both hang for longer than the hook waits.
         var answer = Task.Run(() => DecideAsync(request));
-        while (await Task.WhenAny(answer, Task.Delay(MaxWait, time)) != answer)
+        while (!await answer.EndsWithinAsync(MaxWait, time))
             if (!IsQuorate()) return NoQuorum;
         return await answer is { Accepted: false } && !IsQuorate() ? NoQuorum : await answer;
     }

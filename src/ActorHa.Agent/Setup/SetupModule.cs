@@ -81,7 +81,7 @@ public sealed class SetupModule
             State = () => _agent.ReadModel.Confirmed,
         };
         var serving = server.RunAsync(listener, closing.Token);
-        while (!serving.IsCompleted && IsOpen()) await Task.WhenAny(serving, Task.Delay(LookForTokens, stop));
+        while (!serving.IsCompleted && IsOpen()) await serving.EndsWithinAsync(LookForTokens, stop);
         if (serving.IsCompleted) await serving;
         await closing.CancelAsync();
     }

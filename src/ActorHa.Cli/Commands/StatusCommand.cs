@@ -45,7 +45,7 @@ internal static class StatusCommand
     {
         var (status, site, forecast) = await MemberReportQuery.WithStatusAsync(call, withForecast: !json);
         status = status with { Site = site };
-        if (json) await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(status, Indented.For<StatusDto>()));
+        if (json) await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(status, Indented.GetTypeInfo<StatusDto>()));
         else StatusView.Print(call.Terminal, status, forecast is null ? StatusHeadline.Of(status) : StatusHeadline.Of(status, forecast));
         return status.IsHealthy() ? ExitCodes.Ok : ExitCodes.NeedsAttention;
     }

@@ -28,7 +28,7 @@ internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan timeo
     internal async Task<string?> WhyOpenAsync(VmName vm, TimeSpan wait)
     {
         if (!_calls.TryGetValue(vm, out var call)) return null;
-        await Task.WhenAny(call, Task.Delay(wait));
+        await call.EndsWithinAsync(wait);
         return call.IsCompleted ? null : "an earlier start has not ended: it may still take effect";
     }
 
@@ -43,7 +43,7 @@ internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan timeo
         var began = Stopwatch.GetTimestamp();
         var answer = Task.Factory.StartNew(call, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         _calls[order.Vm] = answer;
-        await Task.WhenAny(answer, Task.Delay(timeout, cancelStart));
+        await answer.EndsWithinAsync(timeout, cancelStart);
         var failure = FailureOf(answer, cancelStart);
         var vm = await processes.FindAsync(order.Vm, CancellationToken.None);
         if (SparesOtherStarts && vm is { Process.Epoch: null })

@@ -167,8 +167,7 @@ internal sealed class VmProcessMonitor : IVmProcessMonitor, IDisposable
         _killedInKernel[vm.Process.Vm] = KernelStateOf(vm.Process.Pid).Contains("(disk sleep)", StringComparison.Ordinal);
         vm.ExpectExit();
         vm.Kill();
-        await Task.WhenAny(vm.Ended, Task.Delay(_options.KillTimeout));
-        return vm.Ended.IsCompleted;
+        return await vm.Ended.EndsWithinAsync(_options.KillTimeout);
     }
 
     /// <summary>Whether <see cref="KillAsync"/> has killed a process of the VM since the last call.</summary>

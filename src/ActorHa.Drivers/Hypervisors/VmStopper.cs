@@ -88,16 +88,16 @@ internal sealed class VmStopper(
     {
         queue.AddImages(watched.Process.Images);
         var refreshed = watched.Backend?.RefreshAsync(watched.Process) ?? Task.CompletedTask;
-        await Task.WhenAny(refreshed, Task.Delay(grace > TimeSpan.Zero ? RefreshBeforeShutdown : RefreshBeforeKill, cancel));
+        await refreshed.EndsWithinAsync(grace > TimeSpan.Zero ? RefreshBeforeShutdown : RefreshBeforeKill, cancel);
         // The open files can be listed only while the process exists. If the listing hangs, the kill goes ahead without it.
         if (watched.Handle.HoldsImages)
-            await Task.WhenAny(queue.ListAsync(watched.Process.Pid, kernel.OpenFiles), Task.Delay(kernel.ListTimeout, cancel));
+            await queue.ListAsync(watched.Process.Pid, kernel.OpenFiles).EndsWithinAsync(kernel.ListTimeout, cancel);
         cancel.ThrowIfCancellationRequested();
         watched.ExpectExit();
         var how = Killed;
         if (grace > TimeSpan.Zero && await AskGuestAsync(watched, grace, endGrace, cancel)) how = "the guest shut down";
         else watched.Kill();
-        await Task.WhenAny(watched.Ended, Task.Delay(options.KillTimeout, cancel));
+        await watched.Ended.EndsWithinAsync(options.KillTimeout, cancel);
         cancel.ThrowIfCancellationRequested();
         return watched.Ended.IsCompleted ? how : null;
     }

@@ -57,7 +57,7 @@ public sealed class ApiServerTests : IDisposable
     [InlineData("""{"host":"applejack","operator":"test"}""")]
     public async Task A_command_that_lacks_something_is_refused(string body)
     {
-        var (status, error) = await PostAsync(ApiContract.Standby, System.Text.Json.JsonDocument.Parse(body).RootElement);
+        var (status, error) = await PostAsync(ApiContract.Standby, System.Text.Json.JsonElement.Parse(body));
         Assert.Equal(HttpStatusCode.BadRequest, status);
         Assert.Matches("operator|on", error);
         Assert.Empty(_engine.Told());

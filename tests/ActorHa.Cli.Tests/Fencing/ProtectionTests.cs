@@ -41,7 +41,7 @@ public sealed class ProtectionTests
         agent.Answers["GET /status"] = Samples.Well;
         var (code, text, _) = await Run.Plain(agent, "protection", "--json");
         Assert.Equal(ExitCodes.Ok, code);
-        Assert.Equal(["applejack", "rainbowdash"], System.Text.Json.JsonDocument.Parse(text).RootElement.EnumerateObject().Select(p => p.Name));
+        Assert.Equal(["applejack", "rainbowdash"], System.Text.Json.JsonElement.Parse(text).EnumerateObject().Select(p => p.Name));
     }
 
     [Fact]

@@ -45,7 +45,7 @@ public sealed class SetupChecksTests : IDisposable
     public void Proxmox_VE_must_accept_each_peer_on_each_port(string cluster, string host, bool isFound)
     {
         _machine.With(ClusterFile, cluster).With("/etc/pve/local/host.fw", host);
-        Assert.Equal(isFound, Find().Any());
+        Assert.Equal(isFound, Find().Count > 0);
     }
 
     [Theory]
@@ -63,7 +63,7 @@ public sealed class SetupChecksTests : IDisposable
     public void Proxmox_VEs_sets_aliases_and_ranges_are_resolved(string source, string sections, bool isFound)
     {
         _machine.With(ClusterFile, $"{Enabled}IN ACCEPT -source {source} -log nolog\n{sections}\n");
-        Assert.Equal(isFound, Find().Any());
+        Assert.Equal(isFound, Find().Count > 0);
     }
 
     [Fact]

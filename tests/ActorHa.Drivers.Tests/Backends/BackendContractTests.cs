@@ -138,7 +138,7 @@ public sealed class BackendContractTests
         Assert.False(hangs.IsCompleted);
 
         var stop = agent.StopAsync(world.Vm, TimeSpan.Zero, None);
-        await Task.WhenAny(stop, Task.Delay(Long));
+        await stop.EndsWithinAsync(Long);
         if (stop.IsCompleted) Assert.False((await stop).Drained, (await stop).Detail);
 
         world.Thaw();

@@ -126,7 +126,7 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
         // Slow enough that a new connection is tried as well.
         cluster.Freeze(peer);
         var answers = new EtcdPeerProbe(members).AnswersAsync(peer, Patience, default);
-        await Task.WhenAny(answers, Task.Delay(TimeSpan.FromMilliseconds(300)));
+        await answers.EndsWithinAsync(TimeSpan.FromMilliseconds(300));
         cluster.Thaw(peer);
         Assert.True(await answers);
     }

@@ -65,7 +65,7 @@ public static class LabBuilder
         if (LabRecord.Find(name) is not { } record) return false;
         // Politely first, for the sake of what the services still have to write; then thoroughly.
         var asked = new LabClient(record.Dir).TryAskAsync("end");
-        if (await Task.WhenAny(asked, Task.Delay(EndPatience)) == asked && await asked != null)
+        if (await asked.EndsWithinAsync(EndPatience) && await asked != null)
             await AwaitAsync(() => Task.FromResult(!File.Exists(LabPaths.In(record.Dir).PidFile)), EndPatience);
         record.Sweep();
         progress($"the lab {name} is down; its state stays in {record.Dir}");

@@ -110,7 +110,8 @@ public sealed class Demonstration(LabPaths paths, string driver, TextWriter outp
             foreach (var e in await site.HistoryAsync("rainbowdash", after))
             {
                 after = e.Index;
-                await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"  {e.When.ToUnixTimeMilliseconds() + offset - fromMs,7:0} ms  {e.Who,-11} {e.Because}"));
+                var atMs = e.When.ToUnixTimeMilliseconds() + offset - fromMs;
+                await output.WriteLineAsync($"  {atMs,7:0} ms  {e.Who,-11} {e.Because}", CancellationToken.None);
             }
             await Task.Delay(50, CancellationToken.None);
         }

@@ -80,7 +80,7 @@ public sealed class LocalActorSystem : IAsyncDisposable
     public async Task<bool> StopAsync()
     {
         var ended = Actors.Terminate();
-        if (await Task.WhenAny(ended, Task.Delay(StopTimeout)) == ended) return true;
+        if (await ended.EndsWithinAsync(StopTimeout)) return true;
         ActorLog.Abandoned(_log, StopTimeout.TotalSeconds);
         return false;
     }

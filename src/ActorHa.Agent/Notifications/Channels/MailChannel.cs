@@ -19,8 +19,9 @@ internal static class MailChannel
     {
         var trust = new ServerCertificateValidator(channel);
         using var mail = Compose(channel.Options["from"], channel.List("to"), notice);
+        var request = new SendRequest(mail, channel, secrets);
         // A private CA seldom publishes a revocation list, and a public one may be out of reach during an outage.
-        using var client = new Client(channel, secrets) { CheckCertificateRevocation = false };
+        using var client = new SmtpClient { CheckCertificateRevocation = false };
         client.ServerCertificateValidationCallback = trust.Accepts;
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
@@ -28,7 +29,7 @@ internal static class MailChannel
             await ConnectAsync(client, socket, channel, cancel);
             if (channel.Options.TryGetValue("user", out var user))
                 await client.AuthenticateAsync(user, secrets.Password() ?? throw ChannelSecrets.Missing(secrets.PasswordKey), cancel);
-            await client.SendAsync(mail, cancel);
+            await client.SendAsync(FormatOptions.Default, request, cancel);
         }
         catch (NoRecipientException)
         {
@@ -39,13 +40,13 @@ internal static class MailChannel
             throw new NotificationDeliveryException(Explain(e, channel, trust, secrets, client.IsConnected));
         }
         await QuitAsync(client, cancel);
-        return client.Refused;
+        return request.Refused;
     }
 
     /// <summary>The mail from root to root, as sendmail reads it. The local mail server adds its domain.</summary>
     public static string ForRoot(Notice notice)
     {
-        using var mail = Compose("ActorHa <root>", ["root"], notice);
+        using var mail = Compose("ActorHa <root>", ["<root>"], notice);
         using var text = new MemoryStream();
         mail.WriteTo(text);
         return Encoding.UTF8.GetString(text.ToArray());
@@ -67,7 +68,7 @@ internal static class MailChannel
         return mail;
     }
 
-    private static async Task ConnectAsync(Client client, Socket socket, NotifyConfig channel, CancellationToken cancel)
+    private static async Task ConnectAsync(SmtpClient client, Socket socket, NotifyConfig channel, CancellationToken cancel)
     {
         var server = new Uri($"smtp://{channel.Options["server"]}");
         var security = channel.Options["security"] switch
@@ -108,7 +109,7 @@ internal static class MailChannel
     }
 
     /// <summary>The mail is accepted by now, so a failure here must not make the outbox send it again.</summary>
-    private static async Task QuitAsync(Client client, CancellationToken cancel)
+    private static async Task QuitAsync(SmtpClient client, CancellationToken cancel)
     {
         try
         {
@@ -140,20 +141,20 @@ internal static class MailChannel
     }
 
     /// <summary>MailKit gives up at the first refused recipient unless these methods are overridden.</summary>
-    private sealed class Client(NotifyConfig channel, ChannelSecrets secrets) : SmtpClient
+    private sealed class SendRequest(MimeMessage mail, NotifyConfig channel, ChannelSecrets secrets) : SmtpSendRequest(mail)
     {
         public List<RefusedRecipient> Refused { get; } = [];
 
-        protected override void OnRecipientNotAccepted(MimeMessage message, MailboxAddress mailbox, SmtpResponse response)
+        public override void OnRecipientNotAccepted(MailboxAddress recipient, SmtpResponse response)
         {
             var code = (int)response.StatusCode;
-            var answer = $"{code} {secrets.Clean(response.Response)}";
+            var answer = $"{code} {secrets.Clean(response.ResponseText)}";
             var written = channel.List("to")
-                .Where(to => MailboxAddress.Parse(to).Address.Equals(mailbox.Address, StringComparison.OrdinalIgnoreCase));
+                .Where(to => MailboxAddress.Parse(to).Address.Equals(recipient.Address, StringComparison.OrdinalIgnoreCase));
             Refused.AddRange(written.Select(to => new RefusedRecipient(to, answer, IsTemporary: code < 500)));
         }
 
-        protected override void OnNoRecipientsAccepted(MimeMessage message) => throw new NoRecipientException();
+        public override void OnNoRecipientsAccepted() => throw new NoRecipientException();
     }
 
     private sealed class NoRecipientException : Exception;

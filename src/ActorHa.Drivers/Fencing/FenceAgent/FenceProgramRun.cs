@@ -143,7 +143,7 @@ internal sealed record FenceProgramRun(FenceProgramOutcome End, int ExitCode, st
             why = cancel.IsCancellationRequested ? "ended before it was done" : $"killed after {deadline.TotalSeconds:0.#} s";
         }
         if (why is not null && !gone.IsCompleted) Kill(process, group);
-        if (await Task.WhenAny(gone, Task.Delay(KillTime, CancellationToken.None)) != gone)
+        if (!await gone.EndsWithinAsync(KillTime, CancellationToken.None))
             return new(end, -1, "", "", $"{why}, but it has not exited yet: it is blocked in the kernel", gone);
         if (end == FenceProgramOutcome.Flooded) return new(end, -1, "", "", why!, gone);
         var (code, outputText, errorText) = (await gone, await output, await errors);

@@ -100,7 +100,7 @@ internal sealed class LibvirtMigration(
         var resumed = LibvirtClient.OnThread(() => ResumeOnTarget(vm, socket, confirmed));
         if (await confirmed)
         {
-            await Task.WhenAny(resumed, Task.Delay(ResumeWithin, CancellationToken.None));
+            await resumed.EndsWithinAsync(ResumeWithin, CancellationToken.None);
             return MigrationAnswer.Done;
         }
 
@@ -217,7 +217,7 @@ internal sealed class LibvirtMigration(
         {
             var status = Followed(vm.Process);
             if (IsConfirmed(status)) return true;
-            await Task.WhenAny(call, vm.Ended, Task.Delay(status?.State == "paused" ? 1 : 10));
+            await Task.WhenAny(call, vm.Ended).EndsWithinAsync(TimeSpan.FromMilliseconds(status?.State == "paused" ? 1 : 10));
         }
 
         return vm.Ended.IsCompleted && IsConfirmed(vm.Process);

@@ -204,7 +204,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     {
         session.Abort();
         // The copy may hang in a connection to a dead host. libvirt's call, too, ends only when that is broken.
-        if (await Task.WhenAny(session.Sending, Task.Delay(TimeSpan.FromSeconds(2))) != session.Sending) session.CloseTunnel();
+        if (!await session.Sending.EndsWithinAsync(TimeSpan.FromSeconds(2))) session.CloseTunnel();
         await session.Sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!session.HasLeft && processes.Watched(vm) is { } process) await backend.AbortAsync(process, mayResume: true).WaitAsync(Timeout);
         return MigrationAnswer.Done;
@@ -218,7 +218,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
             && (!sending.IsCompleted || sending is { IsCompletedSuccessfully: true, Result.Outcome: MigrationOutcome.AtSwitchover });
         session.Abort();
         // libvirt may still be confirming a migration that has succeeded.
-        await Task.WhenAny(session.Sending, Task.Delay(TimeSpan.FromSeconds(2)));
+        await session.Sending.EndsWithinAsync(TimeSpan.FromSeconds(2));
         session.CloseTunnel();
         if (isCopying && !session.IsFinishing && processes.Watched(vm) is { } process)
             await backend.AbortAsync(process, mayResume: false).WaitAsync(Timeout);

@@ -69,7 +69,7 @@ internal sealed class VmOperationQueue
     internal async Task<MigrationExit> DepartureAsync()
     {
         var all = Task.WhenAll(Volatile.Read(ref _ends));
-        await Task.WhenAny(all, Task.Delay(EndTimeout));
+        await all.EndsWithinAsync(EndTimeout);
         return all.IsCompletedSuccessfully ? all.Result.DefaultIfEmpty().Max() : MigrationExit.Possible;
     }
 

@@ -107,7 +107,7 @@ internal sealed class WatchedVm : IDisposable
         _qmpReady.TrySetResult(null);
         // QEMU's last events explain the exit, and may still be in the socket. The connection closes with the process, unless a child of
         // QEMU has inherited it.
-        await Task.WhenAny(_listening, Task.Delay(LastEventsTimeout));
+        await _listening.EndsWithinAsync(LastEventsTimeout);
         var reason = Process.QmpSocket is null && Backend is not null ? AskAsync(() => Backend.WhyEndedAsync(Process), null) : null;
         var task = Process.QmpSocket is null && Backend is not null
             ? AskAsync(() => Backend.EndedByAsync(Process), null, TaskWithin)
@@ -144,7 +144,7 @@ internal sealed class WatchedVm : IDisposable
     private static async Task<T> AskAsync<T>(Func<Task<T>> ask, T unknown, TimeSpan? timeout = null)
     {
         var answer = Task.Run(ask);
-        await Task.WhenAny(answer, Task.Delay(timeout ?? LastEventsTimeout));
+        await answer.EndsWithinAsync(timeout ?? LastEventsTimeout);
         return answer.IsCompletedSuccessfully ? answer.Result : unknown;
     }
 
@@ -172,7 +172,7 @@ internal sealed class WatchedVm : IDisposable
                 return;
             }
 
-            await Task.WhenAny(Ended, Task.Delay(isJustSpawned ? SpawnedRetryInterval : AdoptedRetryInterval));
+            await Ended.EndsWithinAsync(isJustSpawned ? SpawnedRetryInterval : AdoptedRetryInterval);
         }
     }
 
@@ -193,7 +193,7 @@ internal sealed class WatchedVm : IDisposable
 
         await listening;
         // If the connection closes long before the process exits, events may be missing.
-        if (await Task.WhenAny(Ended, Task.Delay(LastEventsTimeout)) != Ended) _signs.NoteConnectionLost();
+        if (!await Ended.EndsWithinAsync(LastEventsTimeout)) _signs.NoteConnectionLost();
     }
 
     /// <summary>Queries and reports the guest's run state. For some causes of a pause, QEMU sends only a plain STOP event.</summary>

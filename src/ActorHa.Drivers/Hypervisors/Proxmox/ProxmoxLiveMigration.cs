@@ -64,7 +64,7 @@ internal sealed class ProxmoxLiveMigration(ProxmoxContext pve, ProxmoxMigrations
         string[] disks = replication.IsSentTo(order.Peer) ? ["--with-local-disks", "1"] : [];
         var call = migrations.MigrateAsync(replication, order.Peer, ["--online", .. state, .. disks], abort);
         var isInterrupted = false;
-        while (await Task.WhenAny(call, Task.Delay(ProxmoxMigrations.ProgressEvery, CancellationToken.None)) != call)
+        while (!await call.EndsWithinAsync(ProxmoxMigrations.ProgressEvery, CancellationToken.None))
         {
             if (pve.Commands.MigrationLogOf(id).Percent is { } percent) progress(percent);
             // qm may still be loading, and has no task yet.

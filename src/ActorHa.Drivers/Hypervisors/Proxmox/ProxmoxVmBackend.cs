@@ -91,7 +91,7 @@ internal sealed class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBackend
             {
                 return false;
             }
-            await Task.WhenAny(vm.Ended, Task.Delay(PressAgain, cancel));
+            await vm.Ended.EndsWithinAsync(PressAgain, cancel);
             cancel.ThrowIfCancellationRequested();
         }
         return true;

@@ -159,7 +159,7 @@ internal sealed class QemuMigration(
                 if (!statuses.Contains(Text(state, "status"))) return state;
                 if (state.TryGetProperty("ram", out var ram) && ram.GetProperty("total").GetInt64() is > 0 and var total)
                     progress((int)(100 * (total - ram.GetProperty("remaining").GetInt64()) / total));
-                await Task.WhenAny(changed.Task, vm.Ended, Task.Delay(Poll));
+                await Task.WhenAny(changed.Task, vm.Ended).EndsWithinAsync(Poll);
             }
             finally
             {

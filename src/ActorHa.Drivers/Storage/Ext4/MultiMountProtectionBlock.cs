@@ -49,7 +49,10 @@ internal sealed record MultiMountProtectionBlock(string? MountedBy, TimeSpan Wai
         try
         {
             var page = new Span<byte>(buffer, Page);
-            page[RandomAccess.Read(volume, page, offset / Page * Page)..].Clear();
+            // RandomAccess.Read ignores the offset on a descriptor with O_NONBLOCK.
+            var length = ReadAt(volume, buffer, Page, offset / Page * Page);
+            if (length < 0) throw new IOException(Marshal.GetLastPInvokeErrorMessage());
+            page[(int)length..].Clear();
             return page.Slice((int)(offset % Page), Size).ToArray();
         }
         finally
@@ -57,4 +60,7 @@ internal sealed record MultiMountProtectionBlock(string? MountedBy, TimeSpan Wai
             NativeMemory.AlignedFree(buffer);
         }
     }
+
+    [DllImport("libc", EntryPoint = "pread", SetLastError = true)]
+    private static extern unsafe nint ReadAt(SafeFileHandle file, void* buffer, nint count, long offset);
 }

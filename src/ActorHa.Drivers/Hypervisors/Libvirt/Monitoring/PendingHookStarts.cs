@@ -38,7 +38,7 @@ internal sealed class PendingHookStarts(string folder, LibvirtOptions options, L
         // libvirt holds the domain's lock while the hook runs, so a question would only wait.
         if (marker.IsAsking) return true;
         var question = _questions.GetOrAdd(name, _ => new SingleFlightWorker<bool>(() => Ask(name))).RunAsync();
-        await Task.WhenAny(question, Task.Delay(timeout));
+        await question.EndsWithinAsync(timeout);
         return _finished.GetValueOrDefault(name) != Read(name);
     }
 

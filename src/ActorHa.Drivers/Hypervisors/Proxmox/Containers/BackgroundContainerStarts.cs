@@ -35,7 +35,7 @@ internal sealed class BackgroundContainerStarts(int maxConcurrent, Func<string, 
             open.Why ??= whyWaiting(age);
             if (open.Why is { } why)
                 return new(order.Vm, order.Epoch, false, 0, why) { IsBlocked = true, GoesOn = true };
-            await Task.WhenAny(open.Answer, Task.Delay(Pause, CancellationToken.None));
+            await open.Answer.EndsWithinAsync(Pause, CancellationToken.None);
         }
 
         _open.TryRemove(order.Vm, out _);

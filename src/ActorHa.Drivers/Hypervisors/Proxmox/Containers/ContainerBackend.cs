@@ -215,7 +215,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
             if (why is null) _runtime.ExpectNone(id);
             return why;
         });
-        return await Task.WhenAny(check, Task.Delay(Pve.Options.CallTimeout, cancel)) == check ? await check : HostStorage.NoAnswerMessage;
+        return await check.EndsWithinAsync(Pve.Options.CallTimeout, cancel) ? await check : HostStorage.NoAnswerMessage;
     }
 
     /// <summary>Asking systemd takes processor time from the starts, so it is done far less often than the look for the init.</summary>
