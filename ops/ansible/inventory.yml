@@ -14,7 +14,7 @@ actorha_witness:
 all:
   vars:
     ansible_user: root
-    actorha_package: ../../artifacts/actorha_0.8.0_amd64.deb
+    actorha_package: ../../artifacts/actorha_0.9.0_amd64.deb
     actorha_cluster: office
     actorha_fence: ipmi
     actorha_fence_user: fencer

@@ -2,7 +2,7 @@
 #   ACTORHA_TOKEN=TOKEN docker compose up -d
 services:
   witness:
-    image: localhost/actorha-witness:0.8.0
+    image: localhost/actorha-witness:0.9.0
     container_name: actorha-witness
     restart: always
     network_mode: host

@@ -7,8 +7,8 @@ namespace ActorHa.Core.Tests;
 /// What earlier versions have written keeps its meaning: an upgrade turns no member read-only. The journals and heartbeats are
 /// theirs, written by the members of a scenario: Journals/4426986.jsonl, those of 0.1.0 in Journals/ec627ae, of 0.2.0 in
 /// Journals/6682365, of 0.3.0 in Journals/23b8adf4, of 0.4.0 in Journals/0f0a007f, of 0.5.0 in Journals/cbf05cf4, of 0.6.0 in
-/// Journals/7b69df9b and of 0.7.0 in Journals/082765e1. There any-order holds every new kind of event several times, on states that
-/// rules would never reach.
+/// Journals/7b69df9b, of 0.7.0 in Journals/082765e1 and of 0.8.0 in Journals/d66aaedb. There any-order holds every new kind of event
+/// several times, on states that rules would never reach.
 /// </summary>
 public sealed class OlderJournalTests
 {
@@ -44,6 +44,7 @@ public sealed class OlderJournalTests
             "cbf05cf4" => "0.5.0",
             "7b69df9b" => "0.6.0",
             "082765e1" => "0.7.0",
+            "d66aaedb" => "0.8.0",
             _ => null,
         };
         Assert.Equal(needs, state.Needs?.ToString());

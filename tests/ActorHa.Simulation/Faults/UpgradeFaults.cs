@@ -10,7 +10,7 @@ namespace ActorHa.Simulation;
 public static class UpgradeFaults
 {
     /// <summary>The release before this one.</summary>
-    public static readonly Version Previous = new(0, 7, 0);
+    public static readonly Version Previous = new(0, 8, 0);
 
     /// <summary>The package is installed, and the agent is restarted in order.</summary>
     public static readonly FaultKind Kind = new("the older member is upgraded", "upgrade", 0, Whom.Member, (world, member, _) =>
