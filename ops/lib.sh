@@ -10,8 +10,10 @@ artifacts=$repository/artifacts/bin
 # half the processor time of a process that runs for a minute.
 for_short_runs=(DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=800)
 for_compiler=("${for_short_runs[@]}" DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=4000000)
-# For the build of an earlier release, whose packages cannot be changed. Before 0.8.0, an advisory on one of them stops that build.
-for_releases=(NuGetAudit=false)
+
+# The commit from which the long tests upgrade.
+last_release=d66aaedb
+dotnet_places=(dotnet "${DOTNET_ROOT:-/nonexistent}/dotnet" /usr/{share,lib,local/share}/dotnet/dotnet ~/.dotnet/dotnet)
 
 # fail SENTENCE: one line that says what to do, then the end.
 fail() {
@@ -128,7 +130,7 @@ without_daemons() (
 # find_dotnet: sets $dotnet to a .NET that can build this.
 find_dotnet() {
   local candidate version needed=${framework#net}
-  for candidate in dotnet "${DOTNET_ROOT:-/nonexistent}/dotnet" /usr/share/dotnet/dotnet /usr/lib/dotnet/dotnet /usr/local/share/dotnet/dotnet "$HOME/.dotnet/dotnet"; do
+  for candidate in "${dotnet_places[@]}"; do
     candidate=$(command -v "$candidate" 2>/dev/null) || continue
     # Outside the repository: its global.json would turn "too old" into an error of another kind.
     version=$(cd / && "$candidate" --version 2>/dev/null) || continue
@@ -202,14 +204,48 @@ on_storage() {
   exec "$repository/ops/storage-lab" bench "${others[@]}"
 }
 
+# sdk_for FOLDER: prints the root of a .NET whose SDK that folder's global.json accepts. If none is installed, it gets conda-forge's.
+sdk_for() {
+  local major fetched candidate
+  major=$(sed -n 's/.*"version": *"\([0-9]*\)\..*/\1/p' "$1/global.json")
+  fetched=$repository/artifacts/dotnet-$major
+  for candidate in "${dotnet_places[@]}" "$fetched/lib/dotnet/dotnet"; do
+    candidate=$(command -v "$candidate") || continue
+    (cd "$1" && "$candidate" --version) >/dev/null 2>&1 || continue
+    dirname "$(readlink -f "$candidate")"
+    return
+  done
+  command -v micromamba >/dev/null ||
+    fail "an earlier release needs the .NET SDK $major: install that, or install micromamba, which gets it from conda-forge"
+  printf 'installing the .NET SDK %s from conda-forge into %s\n' "$major" "$fetched" >&2
+  rm -rf "$fetched"
+  micromamba create -y -q -p "$fetched" --override-channels -c conda-forge "dotnet-sdk=$major" "dotnet-aspnetcore=$major" >&2 ||
+    fail "micromamba could not install the .NET SDK $major"
+  printf '%s\n' "$fetched/lib/dotnet"
+}
+
+# in_commit COMMIT FOLDER COMMAND…: unpacks that commit into the folder, and runs the command there with the SDK that it names.
+in_commit() (
+  mkdir -p "$2"
+  git -C "$repository" archive "$1" | tar -x -C "$2" || fail "needs the repository's history, with commit $1"
+  DOTNET_ROOT=$(sdk_for "$2") || exit 1
+  export DOTNET_ROOT PATH=$DOTNET_ROOT:$PATH
+  cd "$2" && "${@:3}"
+)
+
 # package_at COMMIT: prints the path of that commit's package, which is built once.
 package_at() {
-  local tree=$repository/artifacts/package-$1
+  local tree=$repository/artifacts/package-$1 built
   if [ ! -e "$tree.deb" ]; then
-    mkdir -p "$tree"
-    git -C "$repository" archive "$1" | tar -x -C "$tree"
-    mv "$(env "${for_releases[@]}" "$tree/ops/package")" "$tree.deb" || fail "$1 does not build"
+    built=$(in_commit "$1" "$tree" ops/package) || fail "$1 does not build"
+    mv "$built" "$tree.deb"
     rm -rf "$tree"
   fi
   printf '%s\n' "$tree.deb"
+}
+
+# use_last_package: exports ACTORHA_LAST_PACKAGE, the package of the last release. It is built unless that variable names one.
+use_last_package() {
+  ACTORHA_LAST_PACKAGE=${ACTORHA_LAST_PACKAGE:-$(package_at "$last_release")} || exit 1
+  export ACTORHA_LAST_PACKAGE
 }

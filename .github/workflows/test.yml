@@ -31,8 +31,19 @@ jobs:
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # The upgrade tests build earlier versions.
+          fetch-depth: 0 # The upgrade tests build the last release.
           persist-credentials: false
+      - name: Find the SDK of the last release
+        if: inputs.release
+        shell: bash
+        run: |
+          . ops/lib.sh
+          mkdir -p artifacts/last-release
+          git show "$last_release:global.json" >artifacts/last-release/global.json
+      - uses: actions/setup-dotnet@v5
+        if: inputs.release
+        with:
+          global-json-file: artifacts/last-release/global.json
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json

@@ -57,20 +57,13 @@ driver = libvirt, definition = """
 END
 }
 
-# bmc_keys PORT: an upgrade begins with 0.4.0, which lacks the driver ipmi.
-bmc_keys() {
-  if [ -z "${ACTORHA_NEW_PACKAGE-}" ]; then echo "driver = ipmi, port = $1, user = fencer, timeout = 15s"; return; fi
-  echo "driver = fence-agent, agent = fence_ipmilan"
-  echo "options { ipport = $1, username = fencer, lanplus = 1, port_as_ip = 1, cipher = 3, power_wait = 0 }"
-}
-
 # configuration DRIVER KIND…
 configuration() {
   local host kind
   printf 'cluster {\nname = storage-lab\nwitnesses = [ witness ]\n'
   for host in "${hosts[@]}"; do
     cat <<END
-devices.bmc-$host { $(bmc_keys "62${number[$host]}") }
+devices.bmc-$host { driver = ipmi, port = 62${number[$host]}, user = fencer, timeout = 15s }
 hosts.$host { memory = 1G, fencing = [ { device = bmc-$host, plug = "192.0.2.1" } ] }
 END
   done

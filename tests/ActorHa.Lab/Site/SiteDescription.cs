@@ -58,10 +58,10 @@ public sealed record SiteDescription
     /// <summary>With <see cref="Unconfigured"/>: the folder of a Debian that each member boots, without anything of ActorHa.</summary>
     public string? Root { get; init; }
 
-    /// <summary>The timers and policies that <c>actorha init</c> writes. Members before 0.6.0 refuse them.</summary>
+    /// <summary>The timers and policies that <c>actorha init</c> writes.</summary>
     public bool HasNewSiteSettings { get; init; }
 
-    /// <summary>The witness keeps no history database, as <c>actorha init</c> sets it up. Members before 0.3.0 refuse that key.</summary>
+    /// <summary>The witness keeps no history database, as <c>actorha init</c> sets it up.</summary>
     public bool LightWitness { get; init; }
 
     /// <summary>The hosts have the CA's key and sign their entries, as after <c>actorha init</c>. Not with <see cref="Systemd"/>.</summary>
@@ -239,9 +239,6 @@ public sealed record EtcdSettings
     /// drops no page cache in the lab, so only measurements need it.
     /// </summary>
     public bool Syncs { get; init; } = true;
-
-    /// <summary>Whether the members' files say where etcd keeps its data: members of 0.1.0 refuse that key.</summary>
-    public bool FolderIsNamed { get; init; } = true;
 
     /// <summary>Revisions kept when etcd compacts itself.</summary>
     public int RetainedRevisions { get; init; } = 10_000;

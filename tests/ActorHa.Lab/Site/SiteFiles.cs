@@ -101,7 +101,7 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
         var tls = (site.HostsSign ? site.Etcd.Tls! with { Ca = "/etc/actorha/tls/ca.crt" } : site.Etcd.Tls) is { } t
             ? $", ca-file = \"{Own(t.Ca, member)}\", certificate-file = \"{Own(t.Certificate, member)}\", key-file = \"{Own(t.Key, member)}\""
             : "";
-        var folder = site.Etcd.FolderIsNamed ? $", data-dir = \"{paths.Disk(member.Name)}/etcd\"" : "";
+        var folder = $", data-dir = \"{paths.Disk(member.Name)}/etcd\"";
         var traps = site.Chassis.Traps ? $"\n  traps {{ listen = \"{member.Address}:{TrapPort}\" }}" : "";
         var copy = site.LightWitness && member.Slot is null ? "\n  copy { enabled = no }" : "";
         var optional = traps + copy + site.Dashboards?.Conf(member) + Devices.MemberConf();

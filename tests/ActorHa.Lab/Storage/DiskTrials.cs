@@ -1,10 +1,9 @@
-using System.Text.RegularExpressions;
 using static ActorHa.Lab.StorageLab;
 
 namespace ActorHa.Lab;
 
 /// <summary>Disks that have the same name on both hosts, and perhaps not the same data.</summary>
-internal sealed partial class DiskTrials(StorageLab lab)
+internal sealed class DiskTrials(StorageLab lab)
 {
     private const string Extra = "iqn.2026-01.test.lab:extra";
     private const string LogIn = $"iscsiadm -m node -T {Extra} -p 192.0.2.14 -o new && iscsiadm -m node -T {Extra} -l && udevadm settle";
@@ -40,7 +39,7 @@ internal sealed partial class DiskTrials(StorageLab lab)
         lab.Say("no completed write is lost");
     }
 
-    /// <summary>0.4.0 took a device without an identity for shared. Its VM must not lose its protection in silence.</summary>
+    /// <summary>What the last release has recorded about the disks keeps their VMs protected, also for a device without an ID.</summary>
     public async Task UpgradeAsync()
     {
         await lab.AwaitProtectionAsync();
@@ -51,11 +50,8 @@ internal sealed partial class DiskTrials(StorageLab lab)
             await lab.RunAsync("upgrade-member", member);
             await lab.AwaitAsync($"the new agent of {member}", () => lab.SucceedsAsync(member, "actorha status --json || [ $? = 4 ]"));
         }
-        var alarm = await lab.AwaitAlarmAsync("shared-devices=");
-        lab.Say(alarm);
         await lab.AwaitWritesAsync();
         Expect(lab.Vms.All(IsFirstRun), "a guest was restarted");
-        await lab.AwaitAsync("the declaration", () => lab.SucceedsAsync("applejack", Declaration().Match(alarm).Value));
         await lab.AwaitProtectionAsync();
 
         foreach (var vm in lab.Vms.Where(IsFirstRun))
@@ -70,9 +66,6 @@ internal sealed partial class DiskTrials(StorageLab lab)
 
         bool IsFirstRun(string vm) => EpochOf(vm) == epochs[vm];
     }
-
-    [GeneratedRegex(@"actorha vm set mapped shared-devices=[\w/]+")]
-    private static partial Regex Declaration();
 
     private long EpochOf(string vm) => lab.Referee.Completed(vm).Keys.Max();
 }

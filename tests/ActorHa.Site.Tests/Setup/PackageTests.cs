@@ -68,14 +68,13 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(before, await VmProcessesAsync());
     }
 
-    /// <summary>The programs are those of commit 6682365; the units and files are today's for an installation by hand.</summary>
     [PackageFact]
-    public async Task Members_of_0_2_0_move_to_the_package_one_by_one_under_running_VMs_and_still_fail_over()
+    public async Task Members_that_were_installed_by_hand_move_to_the_package_one_by_one_under_running_VMs_and_still_fail_over()
     {
-        var (dotnet, old) = (Path.Combine(_paths.Shared, "dotnet"), Path.Combine(_paths.Shared, "0.2.0"));
+        var (dotnet, programs) = (Path.Combine(_paths.Shared, "dotnet"), Path.Combine(_paths.Shared, "programs"));
         var runtime = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."));
         const string copy = """rm -rf "$1" "$2"; mkdir "$1"; cp -a "$3/dotnet" "$3/host" "$3/shared" "$1"; cp -a "$4" "$2" """;
-        using (var copying = Process.Start("sh", ["-ec", copy, "copy", dotnet, old, runtime, ReleasedVersion.Programs("0.2.0")]))
+        using (var copying = Process.Start("sh", ["-ec", copy, "copy", dotnet, programs, runtime, Needs.Artifacts!]))
             await copying.WaitForExitAsync();
         await Task.WhenAll(Members.Select(async member =>
         {
@@ -83,7 +82,7 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
             await AptAsync(member, "install etcd-server");
             await _console.ShellAsync(member, $"""
                 ln -s {dotnet}/dotnet /usr/bin/dotnet
-                cp -r {old} /opt/actorha
+                cp -r {programs} /opt/actorha
                 cp -a {_paths.Etc(member)}/installed/. /etc/
                 chown -R etcd /etc/actorha/etcd
                 systemctl daemon-reload
@@ -94,7 +93,6 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
         var configuration = new ApplyConfigCommand(await File.ReadAllTextAsync(_paths.ClusterConf), 0, "test");
         Assert.True((await _site.PostAsync("witness", ApiContract.ConfigApply, configuration)).Accepted);
         await _site.AwaitReadyAsync(Say, Generous);
-        Assert.Equal("0.2.0", (await _site.SiteAsync("witness"))!.Members[0].Version);
         var before = await VmProcessesAsync();
 
         foreach (var member in Members)
@@ -104,42 +102,19 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
             await _console.ShellAsync(member, "! grep -rl /opt/actorha /etc/systemd/system");
             await _console.ShellAsync(member, "rm -r /opt/actorha /usr/bin/dotnet");
             await _site.AwaitReadyAsync(Say, Generous);
+            var agent = await _console.ShellAsync(member, "readlink /proc/$(systemctl show -P MainPID actorha-agent)/exe");
+            Assert.Equal("/usr/lib/actorha/actorha-agent", agent);
         }
 
-        Assert.Equal(before, await VmProcessesAsync());
-        Assert.All((await _site.SiteAsync("witness"))!.Members, member => Assert.NotEqual("0.2.0", member.Version));
-        await FailOverAsync();
-    }
-
-    [PackageFact]
-    public async Task A_cluster_of_0_3_0_is_upgraded_from_the_repository_and_takes_the_key_from_its_witness_under_running_VMs()
-    {
-        await SetUpOlderClusterAsync("ACTORHA_PACKAGE_0_3_0");
-        var before = await VmProcessesAsync();
-
-        foreach (var member in Members)
-        {
-            if (member != Members[0])
-                Assert.Contains("needs version 0.4.0", await _console.RefusedAsync(Members[0], "secrets rotate --yes"));
-            await UpgradeAsync(member);
-        }
-
-        Assert.Contains("actorha secrets rotate", (await _console.TryAsync("witness", "doctor")).Text);
-        await _console.RunAsync("witness", "vm set mail priority=900");
-        await _console.RunAsync("rainbowdash", "secrets rotate --yes");
-        await _console.ShellAsync("witness", "test ! -e /etc/actorha/tls/ca.key");
-        Assert.Contains("a witness may not", await _console.RefusedAsync("witness", "vm set mail priority=901"));
-        await _console.ExecuteAsync("rainbowdash", "systemctl restart actorha-agent");
-        await _site.AwaitReadyAsync(Say, Generous);
         Assert.Equal(before, await VmProcessesAsync());
         await FailOverAsync();
     }
 
-    [PackageFact]
+    [PackageFact(NeedsLastRelease = true)]
     [Trait("Part", "upgrade")]
     public async Task A_cluster_of_the_last_release_is_upgraded_from_the_repository_under_running_VMs_and_still_fails_over()
     {
-        await SetUpOlderClusterAsync("ACTORHA_LAST_PACKAGE");
+        await SetUpLastReleaseAsync();
         var stored = new StoredData(_site, _console);
         await stored.WriteAsync(await File.ReadAllTextAsync(_paths.ClusterConf));
         var before = await VmProcessesAsync();
@@ -151,11 +126,11 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
         await stored.AssertBackupAsync();
     }
 
-    /// <summary>Sets a cluster up from the package that this variable names, and makes a repository with the new package.</summary>
-    private async Task SetUpOlderClusterAsync(string variable)
+    /// <summary>Sets a cluster up from the last release's package, and makes a repository with the new package.</summary>
+    private async Task SetUpLastReleaseAsync()
     {
         var old = Path.Combine(_paths.Shared, "old.deb");
-        File.Copy(Environment.GetEnvironmentVariable(variable)!, old, overwrite: true);
+        File.Copy(ReleasedVersion.Package!, old, overwrite: true);
         const string release = """
             export GNUPGHOME=$(mktemp -d)
             trap 'gpgconf --kill all; rm -rf "$GNUPGHOME"' EXIT
@@ -235,8 +210,19 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
 public sealed class PackageFactAttribute : FactAttribute
 {
     /// <summary>Skips it where those are missing.</summary>
-    public PackageFactAttribute() => Skip = ReleasedVersion.Missing
+    public PackageFactAttribute() => Skip = Needs.Missing()
         ?? (PackageTests.Package is null || PackageTests.Root is null ? "needs a package: run ops/test --long package-12 tutorials" : null);
+
+    /// <summary>Whether it needs the last release's package too.</summary>
+    public bool NeedsLastRelease
+    {
+        get;
+        set
+        {
+            field = value;
+            if (value) Skip ??= ReleasedVersion.Missing;
+        }
+    }
 
     /// <summary>Whether it needs the machine of ops/zfs too.</summary>
     public bool NeedsZfs

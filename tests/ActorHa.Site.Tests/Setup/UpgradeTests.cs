@@ -1,37 +1,25 @@
-using ActorHa.Lab;
 using ActorHa.Lab.Demo;
 using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
 
 /// <summary>
-/// Members of a released version beside those of today: one site, upgraded and put back member by member while its VMs run. Both orders meet
+/// Members of the last release beside those of today: one site, upgraded and put back member by member while its VMs run. Both orders meet
 /// a recovery: once the survivor is the old one, once the lost host and the witness are.
 /// </summary>
 [Trait("Length", "Long")]
+[Trait("Part", "upgrade")]
 public sealed class UpgradeTests(MixedSite site, ITestOutputHelper output) : SiteTests<MixedSite>(site, output)
 {
     private static readonly string[] Members = ["applejack", "rainbowdash", "witness"];
 
-    [MixedSiteTheory]
-    [InlineData("0.1.0", "rainbowdash")]
-    [InlineData("0.1.0", "applejack witness")]
-    [InlineData("0.2.0", "rainbowdash")]
-    [InlineData("0.2.0", "applejack witness")]
-    [InlineData("0.3.0", "rainbowdash")]
-    [InlineData("0.3.0", "applejack witness")]
-    [InlineData("0.4.0", "rainbowdash")]
-    [InlineData("0.4.0", "applejack witness")]
-    [InlineData("0.5.0", "rainbowdash")]
-    [InlineData("0.5.0", "applejack witness")]
-    [InlineData("0.6.0", "rainbowdash")]
-    [InlineData("0.6.0", "applejack witness")]
-    [InlineData("0.7.0", "rainbowdash")]
-    [InlineData("0.7.0", "applejack witness")]
-    public async Task Members_of_two_versions_work_together_through_restarts_and_a_recovery(string release, string old)
+    [TwoVersionTheory]
+    [InlineData("rainbowdash")]
+    [InlineData("applejack witness")]
+    public async Task Members_of_two_versions_work_together_through_restarts_and_a_recovery(string old)
     {
-        foreach (var member in Members) await BecomesAsync(member, old.Contains(member, StringComparison.Ordinal) ? release : null);
-        if (release != "0.1.0") await AllAnswerEachOtherAsync();
+        foreach (var member in Members) await BecomesAsync(member, isReleased: old.Contains(member, StringComparison.Ordinal));
+        await AllAnswerEachOtherAsync();
         await NobodyFencedAsync();
         var text = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
         await Site.ConfigureAsync(text + "\ncluster.policies.starts-at-once = 3\n");
@@ -39,7 +27,7 @@ public sealed class UpgradeTests(MixedSite site, ITestOutputHelper output) : Sit
         await RecoveredAsync(await Lab.PowerOffAsync("applejack"));
         await FencedOnceAsync();
         // It comes back as the other version.
-        Site.Install("applejack", old.Contains("applejack", StringComparison.Ordinal) ? null : release);
+        Site.Install("applejack", isReleased: !old.Contains("applejack", StringComparison.Ordinal));
         await Lab.PowerOnAsync("applejack");
         await UntilAsync("all to be protected and running", Running.IsReadyAsync);
         await AllReadAsync();
@@ -47,14 +35,14 @@ public sealed class UpgradeTests(MixedSite site, ITestOutputHelper output) : Sit
         await EndAsync();
         await AllReadAsync();
         Assert.Single(await EventsAsync("witness"), e => e.Name == "HostFenced");
-        // The journal may now hold entries that 0.1.0 cannot read.
-        if (release != "0.1.0") await RenewAsync();
+        // The journal may now hold entries that the last release cannot read.
+        await RenewAsync();
     }
 
     /// <summary>The member's agent is replaced as an administrator does it; no VM notices.</summary>
-    private async Task BecomesAsync(string member, string? release)
+    private async Task BecomesAsync(string member, bool isReleased)
     {
-        if (!Site.Install(member, release)) return;
+        if (!Site.Install(member, isReleased)) return;
         var before = (Apple: await VmProcessesAsync("applejack"), Rainbow: await VmProcessesAsync("rainbowdash"));
         var index = (await Running.StatusAsync("witness"))!.Index;
         Say((await Lab.RestartAsync(member, "agent")).Text);
@@ -66,7 +54,7 @@ public sealed class UpgradeTests(MixedSite site, ITestOutputHelper output) : Sit
         });
         var version = started!.Json.GetProperty("version").GetString();
         Say($"{member} runs {version}");
-        Assert.Equal(release ?? $"{Core.Readers.Today}", version);
+        Assert.Equal(isReleased ? ReleasedVersion.Number : $"{Core.Readers.Today}", version);
         await UntilAsync("all to be protected and running", Running.IsReadyAsync);
         Assert.Equal(before.Apple, await VmProcessesAsync("applejack"));
         Assert.Equal(before.Rainbow, await VmProcessesAsync("rainbowdash"));
@@ -93,36 +81,10 @@ public sealed class UpgradeTests(MixedSite site, ITestOutputHelper output) : Sit
     }
 }
 
-/// <summary>A site whose members run the agent that is installed for each; at first all run 0.1.0.</summary>
-public sealed class MixedSite : SiteUnderTest
+/// <summary>At first all members run the last release.</summary>
+public sealed class MixedSite : TwoVersionSite
 {
-    protected override string Agent => Path.Combine(Programs("{host}"), "actorha-agent.dll");
+    protected override string Agent => Path.Combine(Needs.Artifacts!, "actorha-agent.dll");
 
-    protected override string? Missing => ReleasedVersion.Missing;
-
-    protected override SiteDescription Describe(SiteDescription site)
-    {
-        Directory.CreateDirectory(Path.GetDirectoryName(Programs("any"))!);
-        foreach (var member in site.Members) Install(member.Name, "0.1.0");
-        return site with { Etcd = site.Etcd with { FolderIsNamed = false } };
-    }
-
-    /// <summary>Its next agent is of that release, or today's for null; false when it is already.</summary>
-    public bool Install(string member, string? release)
-    {
-        var (link, programs) = (new FileInfo(Programs(member)), release is null ? Needs.Artifacts! : ReleasedVersion.Programs(release));
-        if (link.LinkTarget == programs) return false;
-        link.Delete();
-        link.CreateAsSymbolicLink(programs);
-        return true;
-    }
-
-    private string Programs(string member) => Path.Combine(Paths.Dir, "agents", member);
-}
-
-/// <summary>As <see cref="SiteTheoryAttribute"/>, where 0.1.0 can be built.</summary>
-[AttributeUsage(AttributeTargets.Method)]
-internal sealed class MixedSiteTheoryAttribute : TheoryAttribute
-{
-    public MixedSiteTheoryAttribute() => Skip = ReleasedVersion.Missing;
+    protected override bool BeginsReleased(string member) => true;
 }
