@@ -61,22 +61,26 @@ internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
     /// <summary>Commits entries, and passes them to the read model.</summary>
     public async Task<CopyBench> WriteAsync(int count, Func<long, Event>? make = null)
     {
-        await using var store = new MemoryJournalStore(Journal);
         for (var i = 0; i < count; i++)
         {
             var index = Head.Index + 1;
             Event e = make?.Invoke(index) ?? new VmWanted(new(index % 2 == 0 ? "mail" : "lists"), index % 3 == 0, "operator");
-            State = State.Evolve([e], index);
-            var (id, because, after) = ($"applejack/run/{index}", $"because of {index}", JournalCodec.Hash(State));
+            var (id, because, after) = ($"applejack/run/{index}", $"because of {index}", JournalCodec.Hash(State.Evolve([e], index)));
             var entry = new JournalEntry(Head.Lineage, index, id, Applejack, At(index), "test", because, ["seen"], Head.Hash, after, [e]);
-            var bytes = JournalCodec.Encode(entry);
-            var next = new JournalHead(entry.Lineage, index, JournalCodec.Hash(bytes));
-            var outcome = await store.AppendAsync(Head, next, bytes, TimeLimit, CancellationToken.None);
-            Assert.IsType<Ports.AppendCommitted>(outcome);
-            Head = next;
+            await AppendAsync(JournalCodec.Encode(entry));
         }
         Show();
         return this;
+    }
+
+    /// <summary>Commits one entry, which the read model does not learn of yet.</summary>
+    public async Task AppendAsync(byte[] bytes)
+    {
+        await using var store = new MemoryJournalStore(Journal);
+        var entry = JournalCodec.Decode(bytes);
+        var next = new JournalHead(entry.Lineage, entry.Index, JournalCodec.Hash(bytes));
+        Assert.IsType<Ports.AppendCommitted>(await store.AppendAsync(Head, next, bytes, TimeLimit, CancellationToken.None));
+        (State, Head) = (State.Evolve(entry), next);
     }
 
     /// <summary>Publishes the current state.</summary>
