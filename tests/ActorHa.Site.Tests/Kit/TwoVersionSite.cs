@@ -5,12 +5,17 @@ namespace ActorHa.Site.Tests;
 /// <summary>A site whose members each run today's agent or that of the last release.</summary>
 public abstract class TwoVersionSite : SiteUnderTest
 {
+    protected override string Agent => Path.Combine(Needs.Artifacts!, "actorha-agent.dll");
+
+    /// <summary>The command that starts today's agent.</summary>
+    protected virtual string TodaysCommand => $"dotnet '{Agent}'";
+
     protected override string? Missing => ReleasedVersion.Missing;
 
     /// <summary>Sets the version of the member's next agent. Returns false if it had that already.</summary>
     public bool Install(string member, bool isReleased)
     {
-        var program = isReleased ? $"'{ReleasedVersion.Agent}'" : $"dotnet '{Agent}'";
+        var program = isReleased ? $"'{ReleasedVersion.Agent}'" : TodaysCommand;
         var script = $"exec {program} \"$@\"\n";
         var file = ScriptOf(member);
         if (File.Exists(file) && File.ReadAllText(file) == script) return false;

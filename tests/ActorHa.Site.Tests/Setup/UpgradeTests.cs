@@ -84,7 +84,5 @@ public sealed class UpgradeTests(MixedSite site, ITestOutputHelper output) : Sit
 /// <summary>At first all members run the last release.</summary>
 public sealed class MixedSite : TwoVersionSite
 {
-    protected override string Agent => Path.Combine(Needs.Artifacts!, "actorha-agent.dll");
-
     protected override bool BeginsReleased(string member) => true;
 }

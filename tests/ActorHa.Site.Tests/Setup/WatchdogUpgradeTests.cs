@@ -71,7 +71,11 @@ public abstract class OlderSurvivorTestBase<TSite>(TSite site, ITestOutputHelper
 /// <summary>applejack has today's agent and a drilled watchdog. rainbowdash has the released agent, which cannot use the lab's.</summary>
 public class OlderSurvivorSite : TwoVersionSite
 {
-    protected override string Agent => Path.Combine(AppContext.BaseDirectory, "actorha-faulty-agent.dll");
+    /// <summary>
+    /// The startup hook replaces only the watchdog. The faulty agent itself records no disks, so the survivor would wait for a person.
+    /// </summary>
+    protected override string TodaysCommand =>
+        $"env DOTNET_STARTUP_HOOKS='{Path.Combine(AppContext.BaseDirectory, "actorha-faulty-agent.dll")}' {base.TodaysCommand}";
 
     protected override bool BeginsReleased(string member) => member == "rainbowdash";
 
