@@ -159,6 +159,12 @@ public static class ClusterDecider
         if (WhyNotDecide(s, v) is { } alarm) return new(null, [alarm]);
 
         var no = new Refusals();
+        if (OutdatedMembers.WhyNotDecide(s, v) is { } outdated)
+        {
+            no.Add(outdated);
+            rules = [(MemberRules.Join, Modes.All)];
+        }
+
         var mode = ModeOf(s);
         foreach (var (rule, modes) in rules)
         {
@@ -195,7 +201,7 @@ public static class ClusterDecider
     /// <summary>Why a decision cannot be an entry now: an older member could not read it, or the journal has no room for it.</summary>
     private static Refusal? WhyUnrecordable(ClusterState s, View v, Decision decision)
     {
-        var unread = decision.Events.Select(e => Readers.WhyNot(s, e)).FirstOrDefault(why => why is not null);
+        var unread = Readers.WhyNot(s, decision.Events.SelectMany(SchemaAdditions.In));
         var wait = unread ?? LowSpacePolicy.WhyNot(v, decision.Events);
         if (wait is not null) return new(v.Self.Value, $"rule \"{decision.Rule}\" waits: {wait}");
         if (JournalCodec.WhyTooLarge(decision.Events) is { } large)

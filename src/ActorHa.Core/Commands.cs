@@ -96,10 +96,9 @@ public static class CommandDecider
     private static string? WhyUnread(ClusterState s, Command command, IEnumerable<SchemaAddition> words)
     {
         if (command is not ApplyConfig c) return Readers.WhyNot(s, words);
-        // A member that is being removed need not read the entry. Only the actorha command parses the text, so members that have never
-        // started do not block its keys.
+        // A member that is being removed need not read the entry.
         bool Stays(MemberName m) => c.Config.Hosts.ContainsKey(m) || c.Config.Witnesses.Contains(m);
-        return Readers.WhyNot(s, words, Stays) ?? Readers.WhyNot(s, c.NewKeys, m => Stays(m) && s.Agents.ContainsKey(m));
+        return Readers.WhyNot(s, words, Stays) ?? Readers.WhyNot(s, c.NewKeys, Stays);
     }
 
     private static Decision Choose(ClusterState s, View v, Command command) => command switch
@@ -107,6 +106,8 @@ public static class CommandDecider
         // This includes an agent stop, which would be announced in the other machine's name.
         _ when MemberRules.OtherMachine(s, v) is { } other => Decision.Refused(other),
         _ when Membership.HasMembers(s) && Membership.WhyNoMember(s, v) is { } stranger => Decision.NotHere(stranger.Because),
+        not AnnounceStop when OutdatedMembers.WhyNotDecide(s, v) is { } outdated =>
+            Decision.Refused(outdated.Because, isTemporary: !outdated.Alarm),
         ApplyConfig c => ConfigCommand.Apply(s, v, c),
         _ when s.ConfigNumber == 0 => Decision.Refused("no configuration has been applied yet: run actorha config apply FILE"),
         TrustCommand c when v.Quorate => TrustRules.Decide(s, v, c),
@@ -144,7 +145,10 @@ public static class CommandDecider
         AnnounceStop c => Decision.Record("agent stop", $"the agent of {v.Self} stops for at most {c.Within.TotalSeconds:0} s", new AgentStopAnnounced(v.Self, c.Within)),
         LeaveHost when !v.IsHost => Decision.Record("agent stop", $"the agent of {v.Self} stops", new AgentStopAnnounced(v.Self, TimeSpan.Zero)),
         LeaveHost c =>
-            Decision.Record("host leave", $"{v.Self} is being shut down: its VMs leave it", HostLeaving.Of(s, v.Self, c.IsReboot)),
+            Decision.Record(
+                "host leave",
+                $"{v.Self} is being shut down: its VMs leave it",
+                new HostLeaving(v.Self, s.Host(v.Self).Joined) { IsReboot = c.IsReboot }),
         _ => Decision.Refused($"unknown command {command}"),
     };
 

@@ -25,12 +25,12 @@ internal static class ConfigCommand
         var disks = new DiskChanges(s, v, c);
         if (disks.Refusal is { } old) return Decision.Refused(old);
         var number = s.ConfigNumber + 1;
-        var applied = new ConfigurationApplied(number, c.Sha256, c.Text, disks.Config, c.Operator);
-        var noting = applied with { NotesOlder = true };
-        var isNoted = OlderDefinitions.Change(s, disks.Config) && s.AllRead(noting);
+        var applied = new ConfigurationApplied(number, c.Sha256, c.Text, disks.Config, c.Operator)
+        {
+            NotesOlder = OlderDefinitions.Change(s, disks.Config),
+        };
         var takenOut = s.Config.Vms.Where(vm => !c.Config.Vms.ContainsKey(vm.Key) && s.IsOwned(vm.Key) && !c.Release.Contains(vm.Key))
-            .Select(vm => new VmTakenOut(vm.Key, vm.Value.StopGrace, vm.Value.MemoryMb))
-            .Where(vm => s.AllRead(vm));
+            .Select(vm => new VmTakenOut(vm.Key, vm.Value.StopGrace, vm.Value.MemoryMb));
         Event[] observes = number == 1 && c.Config.ObserveFirst ? [new ObservationBegan(c.Operator)] : [];
         var mode = observes.Length > 0 ? "; the cluster only observes until actorha protect" : "";
         var guests = string.Concat(removed.Select(host => HostInventory.Note(s, host)));
@@ -43,7 +43,7 @@ internal static class ConfigCommand
             $"{c.Operator} applied configuration {number}{released}{unsent.Note}{disks.Notes}{mode}{guests}",
             [
                 .. unsent.Events,
-                .. returning, .. GiveBackRules.Before(s, v, c), isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes,
+                .. returning, .. GiveBackRules.Before(s, v, c), applied, .. takenOut, .. disks.Events, .. observes,
                 .. removals, .. NewGuests.KeptStopped(s, c), .. number == 1 ? Signatures.Beginning(s, v) : TrustRules.Revocation(s, c),
                 .. number == 1 ? c.FromBackup : [],
             ]);

@@ -93,7 +93,7 @@ public sealed record Orders(
         if (state.Active) return order;
         // A configuration that came after the permission may have given it another VM's disk.
         if (s.Derived.Disks(v).WhyWait(vm) is not null) return watch;
-        var clear = config.HasOtherStarters && Searches.CanSearch(s) ? v.ClearHosts.Of(vm) : null;
+        var clear = config.HasOtherStarters ? v.ClearHosts.Of(vm) : null;
         return order with { Records = state.Records ?? "", ClearHosts = clear, RestoresMemory = state.SavedOn == v.Self };
     }
 

@@ -66,7 +66,7 @@ public readonly record struct BootId(string Value) : ITextValue<BootId>
 
 /// <summary>
 /// One run of an agent process; its permissions end with it. Its name begins with the agent's version, so the state shows what each member
-/// can read. Members of 0.1.0 preserve the name, but would not preserve a separate field.
+/// can read.
 /// </summary>
 [JsonConverter(typeof(TextValueConverter<AgentRun>))]
 public readonly record struct AgentRun(string Value) : ITextValue<AgentRun>

@@ -29,13 +29,10 @@ public interface IHook
     bool IsInUse() => false;
 
     /// <summary>Whether VMs that call this host's hook find it on another host too.</summary>
-    /// <param name="storage">That host's <see cref="HookState.Storage"/>; null if it runs a version before 0.7.0.</param>
+    /// <param name="storage">That host's <see cref="HookState.Storage"/>.</param>
     bool IsSameAs(string? storage) => true;
 
-    /// <summary>
-    /// Installs the hook on the host's own storage, if an earlier version has put it elsewhere. The old file stays. Call it only when all
-    /// hosts run 0.7.0, because an older one would point its VMs back.
-    /// </summary>
+    /// <summary>Installs the hook on the host's own storage, if an earlier version has put it elsewhere. The old file stays.</summary>
     void MoveToLocalStorage(HookSettings settings)
     {
     }

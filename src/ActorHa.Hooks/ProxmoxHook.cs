@@ -36,11 +36,7 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     public bool IsInUse() => Places.IsNamedByAGuest(Places.Present());
 
     /// <inheritdoc/>
-    public bool IsSameAs(string? storage)
-    {
-        var place = Places.Present();
-        return storage is null ? IsPlaceOfOlderVersions(place) : storage == place.Id;
-    }
+    public bool IsSameAs(string? storage) => storage == Places.Present().Id;
 
     /// <inheritdoc/>
     public void MoveToLocalStorage(HookSettings settings)

@@ -34,7 +34,7 @@ internal sealed class ProxmoxHookPlaces(LocalMachine host, ProxmoxGuests guests)
         guests.OfAllNodes().Any(guest => guest.Settings.GetValueOrDefault("hookscript") == VolumeOn(place));
 
     /// <summary>Whether a version before 0.7.0 would use that storage.</summary>
-    public static bool IsPlaceOfOlderVersions(ProxmoxStorage storage) =>
+    private static bool IsPlaceOfOlderVersions(ProxmoxStorage storage) =>
         storage.Contents.Contains("snippets") && storage.Nodes.Count == 0 && !storage.IsDisabled;
 
     /// <summary>The hook's file on a storage.</summary>

@@ -122,7 +122,7 @@ public sealed record StartOrder(VmName Vm, Epoch Epoch, string Definition)
 
     /// <summary>
     /// Other living hosts that are known not to run the VM: they have released it, or have searched for it. The hypervisor's configuration
-    /// may be taken only from these, or from a host that is proven off. Null = any host: a member of an earlier version cannot search.
+    /// may be taken only from these, or from a host that is proven off. Null = nobody but ActorHa starts this VM.
     /// </summary>
     public IReadOnlySet<MemberName>? ClearHosts { get; init; }
 

@@ -165,6 +165,8 @@ public sealed class CommandTests
         Assert.Equal([4710, 4711], json.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => JsonSerializer.Deserialize<HistoryEntryDto>(l, ApiContract.Json)!.Index));
     }
 
+    private static HistoryDto NextPage => new([Samples.History.Entries[0] with { Index = 4712 }], 4712, Next: 4712);
+
     [Fact]
     public async Task History_follow_requests_the_entries_after_the_last_one()
     {
@@ -172,14 +174,16 @@ public sealed class CommandTests
         using var interrupt = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         agent.Answers["GET /history"] = (Func<HttpContext, Task>)(async context =>
         {
-            var more = context.Request.Query.ContainsKey("after");
+            var more = context.Request.Query.ContainsKey("behind");
             if (agent.Heard.Count == 3) await interrupt.CancelAsync(); // the third question: two pages are out
-            else await context.Response.WriteAsJsonAsync(more ? new HistoryDto([Samples.History.Entries[0] with { Index = 4712 }], 4712) : Samples.History, ApiContract.Json);
+            else await context.Response.WriteAsJsonAsync(more ? NextPage : Samples.History, ApiContract.Json);
         });
         var (code, text, _) = await new Run().Of(["history", "--follow", "--socket", agent.Socket], interrupt.Token);
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains("#4712", text, StringComparison.Ordinal);
-        Assert.Equal(["GET /history?limit=20", "GET /history?after=4711&limit=1000", "GET /history?after=4712&limit=1000"], agent.Heard.Select(h => h.Request));
+        Assert.Equal(
+            ["GET /history?limit=20", "GET /history?behind=4711&limit=1000", "GET /history?behind=4712&limit=1000"],
+            agent.Heard.Select(h => h.Request));
     }
 
     [Fact]
@@ -191,7 +195,7 @@ public sealed class CommandTests
         {
             if (agent.Heard.Count is 2 or 3) context.Response.StatusCode = 503;
             else if (agent.Heard.Count == 5) await interrupt.CancelAsync();
-            else await context.Response.WriteAsJsonAsync(agent.Heard.Count == 1 ? Samples.History : new HistoryDto([Samples.History.Entries[0] with { Index = 4712 }], 4712), ApiContract.Json);
+            else await context.Response.WriteAsJsonAsync(agent.Heard.Count == 1 ? Samples.History : NextPage, ApiContract.Json);
         });
         var (code, text, error) = await new Run().Of(["history", "--follow", "--socket", agent.Socket], interrupt.Token);
         Assert.Equal((ExitCodes.Ok, "actorha: the agent cannot answer: HTTP status 503\n"), (code, error));

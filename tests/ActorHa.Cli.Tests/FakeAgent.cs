@@ -27,7 +27,12 @@ internal sealed class FakeAgent : IAsyncDisposable
     public string Socket { get; }
 
     /// <summary>By "GET /status"; a Func&lt;HttpContext, Task&gt; answers by itself.</summary>
-    public ConcurrentDictionary<string, object> Answers { get; } = new();
+    public ConcurrentDictionary<string, object> Answers { get; } = new()
+    {
+        [$"GET {ApiContract.ConfigGuests}"] = new List<SavedGuestDto>(),
+        [$"GET {ApiContract.ConfigUsers}"] = new List<DashboardUserCommand>(),
+        [$"POST {ApiContract.NotifyProcedure}"] = new CommandResult(true, "queued"),
+    };
 
     /// <summary>Method, path with query, body.</summary>
     public ConcurrentQueue<(string Request, string Body)> Heard { get; } = new();
@@ -56,6 +61,9 @@ internal sealed class FakeAgent : IAsyncDisposable
         {
             case Func<HttpContext, Task> act:
                 await act(context);
+                break;
+            case null when context.Request.Path.StartsWithSegments(ApiContract.Preview):
+                await context.Response.WriteAsJsonAsync(new CommandResult(true, "it would be accepted"), ApiContract.Json);
                 break;
             case null:
                 context.Response.StatusCode = 404;

@@ -84,17 +84,6 @@ public sealed class HistoryTests
         Assert.Equal("", (await Run.Plain(agent, "history", "--limit", "2")).Error);
     }
 
-    /// <summary>It would give everything, and nobody would notice.</summary>
-    [Fact]
-    public async Task The_answer_of_an_agent_that_cannot_filter_is_refused()
-    {
-        await using var agent = await FakeAgent.StartAsync();
-        agent.Answers["GET /history"] = Samples.History;
-        var (code, text, error) = await Run.Plain(agent, "history", "--vm", "mail");
-        Assert.Equal((ExitCodes.NoAnswer, ""), (code, text));
-        Assert.Contains("older than this program", error, StringComparison.Ordinal);
-    }
-
     [Fact]
     public async Task Following_goes_on_where_the_agent_says()
     {

@@ -36,7 +36,7 @@ public sealed class MoveTests
     [Fact]
     public async Task A_move_on_a_terminal_shows_its_progress_until_the_vm_has_moved()
     {
-        await using var agent = await AgentAsync("0.3.0", Copying, Mail with { Host = "rainbowdash" });
+        await using var agent = await AgentAsync(Copying, Mail with { Host = "rainbowdash" });
         var (code, said, _) = await new Run { Colour = true }.Of(["vm", "move", "mail", "--socket", agent.Socket]);
         Assert.Equal(ExitCodes.Ok, code);
         Assert.EndsWith("\n   40 % copied\nmail runs on rainbowdash\n", said, StringComparison.Ordinal);
@@ -45,7 +45,7 @@ public sealed class MoveTests
     [Fact]
     public async Task Wait_fails_if_the_vm_has_stayed()
     {
-        await using var agent = await AgentAsync("0.3.0", Copying, Mail with { Reason = "it did not finish" });
+        await using var agent = await AgentAsync(Copying, Mail with { Reason = "it did not finish" });
         var (code, said, error) = await Run.Plain(agent, "vm", "move", "mail", "--wait");
         Assert.Equal((ExitCodes.Refused, "actorha: mail has not moved: it is active on applejack (it did not finish)\n"), (code, error));
         Assert.DoesNotContain("copied", said, StringComparison.Ordinal);
@@ -59,7 +59,7 @@ public sealed class MoveTests
         var (db, copyingDb) = (Mail with { Name = "db", Reason = "" }, Copying with { Name = "db" });
         var arrived = Mail with { Host = "rainbowdash" };
         await using var agent = await AgentAsync(
-            "0.3.0", [[Mail, db], [Copying, copyingDb], [arrived, copyingDb], [arrived, db with { Host = hostOfDb }]]);
+            [[Mail, db], [Copying, copyingDb], [arrived, copyingDb], [arrived, db with { Host = hostOfDb }]]);
         var (code, _, error) = await Run.Plain(agent, "vm", "move", "mail", "--wait");
         Assert.Equal((expectedCode, expectedError), (code, error));
     }
@@ -67,30 +67,21 @@ public sealed class MoveTests
     [Fact]
     public async Task Live_returns_when_the_copy_has_begun()
     {
-        await using var agent = await AgentAsync("0.3.0", Copying);
+        await using var agent = await AgentAsync(Copying);
         Assert.Equal(ExitCodes.Ok, (await Run.Plain(agent, "vm", "move", "mail", "--live")).Code);
     }
 
-    [Fact]
-    public async Task Live_is_not_sent_to_an_older_agent_which_would_stop_the_vm()
-    {
-        await using var agent = await AgentAsync("0.2.0");
-        Assert.Equal(ExitCodes.Refused, (await Run.Plain(agent, "vm", "move", "mail", "--live")).Code);
-        Assert.DoesNotContain(agent.Heard, heard => heard.Request.StartsWith("POST", StringComparison.Ordinal));
-    }
-
     /// <summary>An agent whose status shows mail at rest, and then these states in turn.</summary>
-    private static Task<FakeAgent> AgentAsync(string version, params VmDto[] later) =>
-        AgentAsync(version, [[Mail], .. later.Select(vm => new[] { vm })]);
+    private static Task<FakeAgent> AgentAsync(params VmDto[] later) =>
+        AgentAsync([[Mail], .. later.Select(vm => new[] { vm })]);
 
-    private static async Task<FakeAgent> AgentAsync(string version, List<VmDto[]> inTurn)
+    private static async Task<FakeAgent> AgentAsync(List<VmDto[]> inTurn)
     {
         var agent = await FakeAgent.StartAsync();
         // The command first looks the name up.
         var states = new Queue<VmDto[]>(inTurn.Prepend(inTurn[0]));
         agent.Answers["GET /status"] = (Func<HttpContext, Task>)(context => context.Response.WriteAsJsonAsync(
             Samples.Well with { Vms = states.Count > 1 ? states.Dequeue() : states.Peek() }, ApiContract.Json));
-        agent.Answers[$"GET {ApiContract.Site}"] = new SiteDto(true, "", [new("applejack", version, "")], []);
         agent.Answers[$"GET {ApiContract.History}"] = new HistoryDto([], 4711);
         agent.Answers["POST /vm"] = new CommandResult(true, "ordered", 42);
         return agent;

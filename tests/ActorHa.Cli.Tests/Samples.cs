@@ -53,5 +53,5 @@ internal static class Samples
         [
             new(4710, Noon.AddSeconds(-5), "rainbowdash", "PeerSilent applejack", "applejack is silent and its blade reads off: fence requested (e4)", ["last beat 2.4 s ago"], ["FenceRequested applejack e4"]),
             new(4711, Noon, "rainbowdash", "FenceProven applejack", "applejack is proven off: mail is free → assigned to rainbowdash", [], ["VmAssigned mail rainbowdash e9"]),
-        ], 4711);
+        ], 4711, Next: 4711);
 }

@@ -98,19 +98,6 @@ public sealed class StatusTests
             """, text);
     }
 
-    [Fact]
-    public async Task A_member_of_an_older_version_says_nothing_of_its_fence_requests()
-    {
-        await using var agent = await FakeAgent.StartAsync();
-        var status = JsonSerializer.SerializeToNode(Samples.InTrouble, ApiContract.Json)!;
-        foreach (var member in status["members"]!.AsArray()) Assert.True(member!.AsObject().Remove("fenceRequest"));
-        agent.Answers["GET /status"] = status;
-        var (code, text, _) = await Run.Plain(agent, "status");
-        Assert.Equal(ExitCodes.NeedsAttention, code);
-        Assert.Matches("applejack +host +silent +2s ago +no, being fenced", text);
-        Assert.DoesNotContain("fencing requested", text, StringComparison.Ordinal);
-    }
-
     /// <summary>Where nobody sees it, it is not said to run: a monitoring system believes what stands here.</summary>
     [Fact]
     public async Task A_vm_that_was_lost_with_its_host_is_called_lost()

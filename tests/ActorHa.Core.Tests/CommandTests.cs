@@ -206,7 +206,6 @@ public sealed class CommandTests
         TheSite().Commands(new AnnounceStop(Sec(30), Op)).ThenRecords<AgentStopAnnounced>(a => a.Within == Sec(30));
         TheSite().Commands(new LeaveHost(Op)).ThenRecords<HostLeaving>(l => l.Host == B);
         TheSite().Commands(new LeaveHost(Op) { IsReboot = true }).ThenRecords<HostLeaving>(l => l.IsReboot);
-        TheSite().And(OlderWitness).Commands(new LeaveHost(Op) { IsReboot = true }).ThenRecords<HostLeaving>(l => !l.IsReboot);
         TheSite().As(W).Commands(new LeaveHost(Op)).ThenRecords<AgentStopAnnounced>(a => a.Within == TimeSpan.Zero);
     }
 }

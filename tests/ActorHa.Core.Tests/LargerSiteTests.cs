@@ -8,7 +8,6 @@ namespace ActorHa.Core.Tests;
 public sealed class LargerSiteTests
 {
     private static readonly MemberName C = new("twilight"), D = new("rarity");
-    private static readonly AgentStarted OlderHost = new(C, AgentRun.Of(new Version(0, 2, 0), "older"), "0.2.0");
 
     [Fact]
     public void The_second_of_four_hosts_is_fenced_by_a_request_that_says_so() =>
@@ -17,11 +16,6 @@ public sealed class LargerSiteTests
     [Fact]
     public void A_request_that_leaves_a_majority_contains_nothing_new() =>
         FourHosts().Sees(A, Verdict.Silent).Decides().ThenRecords<FenceRequested>(r => SchemaAdditions.In(r).Count == 0);
-
-    [Fact]
-    public void Beside_an_older_member_a_majority_of_the_hosts_must_stay() =>
-        OneOfFourIsOff().And(OlderWitness).Sees(A, Verdict.Silent)
-            .Decides().ThenNothing("only 2 other host(s) eligible to take over, 3 needed");
 
     [Fact]
     public void A_host_that_still_responds_is_fenced_only_if_a_majority_stays() =>
@@ -60,10 +54,6 @@ public sealed class LargerSiteTests
     [Fact]
     public void VMs_without_a_list_of_hosts_go_where_the_most_memory_is_free() =>
         Assert.Equal([B, D, C], TargetsAfterTheLoss(FourHosts(Anywhere)));
-
-    [Fact]
-    public void Beside_an_older_host_they_go_to_the_first_host_with_enough_memory() =>
-        Assert.Equal([B, B, D], TargetsAfterTheLoss(FourHosts(Anywhere).And(OlderHost)));
 
     [Fact]
     public void With_two_hosts_they_go_to_the_first_host_with_enough_memory()

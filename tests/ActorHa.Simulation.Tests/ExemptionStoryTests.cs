@@ -24,7 +24,6 @@ public sealed class ExemptionStoryTests
         [Exemption.DepartureNotSeen] = "a VM leaves the cluster, and its host reboots before that is recorded",
         [Exemption.NewVmOnUnreadableHost] = "a VM is added that runs on a fenced host whose power cannot be read",
         [Exemption.FailoverWithoutSearch] = "a plain QEMU VM is migrated by hand, and its source is lost",
-        [Exemption.MemberOfUnknownVersion] = "maintenance ends without a search, because the witness has never started",
         [Exemption.DiskChangeNotSeen] = "a VM changes to another disk just as its host is lost",
         [Exemption.WritesNotYetSeen] = "people run a guest on another local disk while that host's agent is down",
         [Exemption.SendersClockAhead] = "a replica's sender has a clock that is ahead",

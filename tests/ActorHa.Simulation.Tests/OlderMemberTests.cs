@@ -10,7 +10,7 @@ public sealed class OlderMemberTests
     public void The_previous_version_is_the_newest_older_one_that_has_added_an_event()
     {
         var releases = JournalCodec.EventTypes.Values.SelectMany(type => type.GetCustomAttributes(false)).OfType<SinceAttribute>();
-        Assert.Equal(releases.Select(since => since.Version).Where(version => version < Readers.Today).Max(), UpgradeFaults.Previous);
+        Assert.Equal(releases.Select(since => since.Version).Where(version => version < Readers.Today).Max(), Readers.Previous);
     }
 
     [Fact]
@@ -20,7 +20,7 @@ public sealed class OlderMemberTests
         Assert.Null(run.Breach);
         var older = run.World.Members[run.Plan.Variant.OlderMember!.Value].Name;
         var starts = run.World.Journal.Entries.SelectMany(entry => entry.Events).OfType<AgentStarted>().Where(e => e.Member == older);
-        Assert.Equal([UpgradeFaults.Previous, Readers.Today], starts.Select(start => start.Run.Version).Distinct());
+        Assert.Equal([Readers.Previous, Readers.Today], starts.Select(start => start.Run.Version).Distinct());
     }
 
     [Theory]

@@ -61,13 +61,9 @@ internal sealed class MemberStatusMapper(
         {
             Excluded = LostMembers.Of(s).Contains(name),
             Unmanaged = Unmanaged(name) is { Count: > 0 } guests ? guests : null,
-            ProxmoxQuorum = self || peer.IsHeard ? ProxmoxQuorum(name) : null,
+            ProxmoxQuorum = self || peer.IsHeard ? ProxmoxQuorumOn(name) : null,
         };
     }
-
-    /// <summary>A host of 0.6.0 reports no state, but records a lowered vote.</summary>
-    private string? ProxmoxQuorum(MemberName host) =>
-        ProxmoxQuorumOn(host) ?? (HypervisorQuorum.LoweredBy(s, v) == host ? ProxmoxQuorumText.Lowered : null);
 
     private FenceRequestDto? FenceRequest(HostState h)
     {

@@ -110,7 +110,7 @@ public sealed class StatusBuilder(
         return status with { Situation = situation, Alarms = [.. marked] };
     }
 
-    /// <summary>Marks a paused VM. Its state stays "active" for older clients, which show the pause through the reason.</summary>
+    /// <summary>Marks a paused VM. Its state stays "active", and its reason names the pause.</summary>
     private VmDto WithPause(VmDto vm)
     {
         if (vm is not { State: Ports.Api.VmState.Active, Host: { } host } || !IsPaused(new(host), new(vm.Name))) return vm;

@@ -55,9 +55,9 @@ public sealed class MemberStatusCollector(
         foreach (var (member, since) in now.Apart)
         {
             var time = Stopwatch.GetElapsedTime(since);
-            // A silent member has other alarms, and a member of an old version will join after its upgrade.
+            // A silent member has other alarms.
             var isLiving = member == self || snapshot.View.Peer(member).IsHeard;
-            if (time < AlarmAfter || !isLiving || IsOld(snapshot.State, member)) continue;
+            if (time < AlarmAfter || !isLiving) continue;
             if (snapshot.View.HasJustReturned(member, AlarmAfter)) continue;
             var why = member == self ? now.WhyNot : now.Peers[member];
             yield return AlarmKind.NotInSite.Raise(
@@ -65,14 +65,11 @@ public sealed class MemberStatusCollector(
         }
     }
 
-    private static bool IsOld(ClusterState state, MemberName member) => state.Lacks(member, Feature.MemberStatus);
-
     private async Task<MemberWordDto> AskAsync(MemberName member, ClusterSystemState now, ClusterState state)
     {
         if (member == self) return Reported(member, own.Report());
         var version = state.Agents.TryGetValue(member, out var run) ? $"{run.Version}" : "";
         MemberWordDto None(string why) => new(member.Value, version, why);
-        if (IsOld(state, member)) return None($"version {version} does not send status reports");
         var away = now.Peers.GetValueOrDefault(member, now.IsIn ? "it is not in this member's file" : "");
         if (away.Length > 0) return None(away);
         if (!now.IsIn) return None("this member is not in the management cluster");

@@ -12,10 +12,7 @@ public sealed class FeedDeadlineFile
     /// <summary>Changes with the meaning of the fields, because the next agent may have another version.</summary>
     private const string Format = "1";
 
-    /// <summary>
-    /// The same fields, for an order with <see cref="WatchdogOrder.FirmwareCountsTwice"/>. An agent before 0.8.0 ignores such a file,
-    /// and must: it would set the whole timeout.
-    /// </summary>
+    /// <summary>The same fields, for an order with <see cref="WatchdogOrder.FirmwareCountsTwice"/>.</summary>
     private const string FormatOfTwoExpiries = "2";
 
     private readonly string _path;

@@ -76,7 +76,7 @@ public sealed class GuestFileForwarder(MemberName self, Func<string, GuestFilesD
         }
     }
 
-    /// <summary>Warnings are only printed, and a member that is older than they are would check the signature without them.</summary>
+    /// <summary>What is signed. Warnings are only printed, and are left out.</summary>
     private static byte[] Content(string key, GuestFilesDto files) =>
         JsonSerializer.SerializeToUtf8Bytes<object[]>([key, files with { Signature = null, Warnings = null }], ApiContract.Json);
 

@@ -60,10 +60,9 @@ public sealed class HistoryForwarder(Func<HistoryQuery, HistoryDto> answerHere, 
         };
     }
 
-    /// <summary>The other hosts that know the request; those whose heartbeats arrive come first.</summary>
+    /// <summary>The other hosts; those whose heartbeats arrive come first.</summary>
     private IEnumerable<MemberName> Hosts() => known() is not { } now ? [] : now.State.Config.Hosts.Keys
         .Where(host => host != now.View.Self)
-        .Where(host => now.State.Has(host, Feature.HistoryRequests))
         .OrderByDescending(host => now.View.Peer(host).IsHeard);
 
     private async Task<HistoryDto?> AskAsync(MemberName host, HistoryQuery query)

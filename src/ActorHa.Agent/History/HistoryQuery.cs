@@ -24,9 +24,7 @@ public sealed record HistoryQuery(int Most)
     /// <summary>Selects the first entries after this <see cref="JournalHead.Position"/>; null = the newest entries.</summary>
     public long? Behind { get; init; }
 
-    /// <summary>
-    /// Selects the first entries after this index in the current journal. Older clients use it instead of <see cref="Behind"/>.
-    /// </summary>
+    /// <summary>Selects the first entries after this index in the current journal.</summary>
     public long? After { get; init; }
 
     /// <summary>Archived entries keep their configurations' texts. They are large, so fewer entries fit into an answer.</summary>

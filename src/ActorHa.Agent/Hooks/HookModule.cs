@@ -41,7 +41,7 @@ public static class HookModule
             // libvirt's hook delays other domains after a boot, and only the system's daemon calls it.
             if (!HasVms("libvirt") || agent.Settings.Libvirt.Uri.Contains("/session", StringComparison.Ordinal)) yield break;
             var s = agent.ReadModel.Now!.State;
-            if (s.IsObserving ? ModeCommands.WouldInstallHooks(s) : s.InstallsHooks) yield return "libvirt";
+            if (s.IsObserving || s.InstallsHooks) yield return "libvirt";
         }
 
         bool HasVms(string driver) =>

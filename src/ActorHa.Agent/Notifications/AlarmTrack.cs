@@ -66,8 +66,8 @@ internal sealed class AlarmTrack(NotificationItem item, IEnumerable<string> seen
     /// </summary>
     public bool WouldBeSeenBy(NotificationReport report)
     {
-        if (!report.KnowsAlarms() || report.Unheard?.Contains(Item.Subject) == true) return false;
-        return _seenBy.Contains(report.Member) || !_seenBy.Overlaps(report.Members ?? []);
+        if (report.IsUnsure || report.Unheard.Contains(Item.Subject)) return false;
+        return _seenBy.Contains(report.Member) || !_seenBy.Overlaps(report.Members);
     }
 
     private void Advance(TimeSpan now)

@@ -41,7 +41,6 @@ public sealed class NotificationCoordinator : IClusterService
     private MemberName? _sender;
     private TimeSpan _heard;
     private TimeSpan? _senderSince;
-    private bool _senderKeepsCopies = true;
     private bool _isRestored;
 
     /// <summary>Keys of what the agent found in its outbox at its start, until it knows what others have taken over meanwhile.</summary>
@@ -149,7 +148,6 @@ public sealed class NotificationCoordinator : IClusterService
             if (_senderSince is null && now - _heard < Unheard && !IsDeputy)
             {
                 _scheduler.Watch(now);
-                if (!_senderKeepsCopies) _outbox.Put(_copies.TakeOver(now));
                 _report?.Invoke(report with { Outboxes = _copies.Share(_outbox.Queued) });
                 return;
             }
@@ -222,7 +220,7 @@ public sealed class NotificationCoordinator : IClusterService
             var isNews = report.IsRestored && !_reporters.ContainsKey(report.Member);
             _reporters[report.Member] = reporter;
             _scheduler.Take(report, Now);
-            _copies.Take(report.Member, report.Outboxes ?? [], Now);
+            _copies.Take(report.Member, report.Outboxes, Now);
             // Later, what the others know is older than what this member has sent since.
             if (isNews || Now - _senderSince < Learning) _scheduler.Learn(report.Told);
             // Under the lock, so that nothing counts as told without being delivered or in the copy.
@@ -238,9 +236,9 @@ public sealed class NotificationCoordinator : IClusterService
             if (_senderSince is not null) return;
             _reporters.Clear();
             _sender = answer.Sender is { } sender ? new MemberName(sender) : null;
-            (_heard, _senderKeepsCopies, _isRestored) = (Now, answer.Outboxes is not null, false);
+            (_heard, _isRestored) = (Now, false);
             _scheduler.Follow(answer.Told);
-            _copies.Follow(answer.Outboxes ?? [], Now);
+            _copies.Follow(answer.Outboxes, Now);
             DropTakenOver();
         }
     }

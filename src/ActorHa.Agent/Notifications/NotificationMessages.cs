@@ -2,7 +2,7 @@ using ActorHa.Core;
 
 namespace ActorHa.Agent.Notifications;
 
-// These records go between members. Members of 0.2.0 know only the positional fields, and ignore the others.
+// These records go between members.
 
 /// <summary>An alarm or event that operators should be notified of.</summary>
 /// <param name="Key">The same on every member that knows it.</param>
@@ -40,13 +40,10 @@ public sealed record NotifiedItem(NotificationItem Item, DateTimeOffset At, int 
 {
     private const string OfPeople = "people/";
 
-    /// <summary>For an alarm, the members that have raised it; null from a member before 0.8.0.</summary>
+    /// <summary>For an alarm, the members that have raised it; null for an event, and in a file from before 0.8.0.</summary>
     public IReadOnlyList<string>? SeenBy { get; init; }
 
-    /// <summary>
-    /// An alarm that people were told of, in the form in which it goes between members. Those before 0.8.0 take it for a past event, so
-    /// they keep it and send nothing for it.
-    /// </summary>
+    /// <summary>An alarm that people were told of, in the form in which it is stored and goes between members.</summary>
     internal NotifiedItem AsToldToPeople() =>
         this with { Item = Item with { Key = OfPeople + Item.Key, Text = PlainText.Short(Item.Text), Lasts = false, FollowsFrom = null } };
 
@@ -79,27 +76,24 @@ public sealed record NotificationReport(string Member, IReadOnlyList<Notificatio
     public bool IsRestored { get; init; }
 
     /// <summary>The member's own outbox, and its copies of those of others.</summary>
-    public IReadOnlyList<OutboxCopy>? Outboxes { get; init; }
+    public IReadOnlyList<OutboxCopy> Outboxes { get; init; } = [];
 
     /// <summary>The member has no majority or has just started, so an alarm that it lacks may still be active.</summary>
     public bool IsUnsure { get; init; }
 
-    /// <summary>The configured members; null from a member before 0.8.0.</summary>
-    public IReadOnlyList<string>? Members { get; init; }
+    /// <summary>The configured members.</summary>
+    public IReadOnlyList<string> Members { get; init; } = [];
 
     /// <summary>Those of them that it does not hear.</summary>
-    public IReadOnlyList<string>? Unheard { get; init; }
-
-    /// <summary>Whether an alarm that it lacks has ended. A member before 0.8.0 shows a lost majority only by that alarm.</summary>
-    internal bool KnowsAlarms() => !IsUnsure && !Items.Any(item => item.Name == AlarmKind.NotQuorate.Name());
+    public IReadOnlyList<string> Unheard { get; init; } = [];
 }
 
 /// <summary>The sending member's answer to a report.</summary>
 public sealed record NotificationsAcknowledged(IReadOnlyList<NotifiedItem> Told)
 {
-    /// <summary>All outboxes that it knows, its own included; null from a member that keeps no copies.</summary>
-    public IReadOnlyList<OutboxCopy>? Outboxes { get; init; }
+    /// <summary>All outboxes that it knows, its own included.</summary>
+    public IReadOnlyList<OutboxCopy> Outboxes { get; init; } = [];
 
-    /// <summary>The member that has the singleton, also in an answer of its deputy; null from a member before 0.6.0.</summary>
+    /// <summary>The member that has the singleton, also in an answer of its deputy.</summary>
     public string? Sender { get; init; }
 }

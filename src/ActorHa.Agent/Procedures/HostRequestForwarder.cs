@@ -46,7 +46,7 @@ internal sealed class HostRequestForwarder<TRequest, TAnswer>(
         }
         catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
         {
-            throw new TimeoutException($"the agent of {host} does not answer, or is older than 0.5.0", e);
+            throw new TimeoutException($"the agent of {host} does not answer", e);
         }
     }
 

@@ -18,7 +18,7 @@ public sealed class JournalCatchUp(ClusterReadModel readModel, TimeSpan limit)
     /// <summary>The position in the journal up to which this member has read.</summary>
     public long Position => readModel.Now?.Head.Position ?? 0;
 
-    /// <summary>Waits until this member has read up to that position; null = an older member has named none.</summary>
+    /// <summary>Waits until this member has read up to that position; null = the request names none.</summary>
     public async Task WaitForAsync(long? position)
     {
         var began = Stopwatch.GetTimestamp();

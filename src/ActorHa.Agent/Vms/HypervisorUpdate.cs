@@ -21,16 +21,12 @@ public sealed record HypervisorUpdate(
         DefinitionsOf(state),
         state.Config.Vms.Keys.ToDictionary(vm => vm, vm => PlaceOf(state, vm, self)));
 
-    private static Dictionary<VmName, VmDefinition> DefinitionsOf(ClusterState state)
-    {
-        // A member of an older version would not recognise a process that runs under the guest's original name.
-        var keepsNames = state.AllHave(Feature.OriginalGuestNames);
-        return state.Config.Vms.ToDictionary(vm => vm.Key, vm => new VmDefinition(vm.Value.Driver, vm.Value.Definition)
+    private static Dictionary<VmName, VmDefinition> DefinitionsOf(ClusterState state) =>
+        state.Config.Vms.ToDictionary(vm => vm.Key, vm => new VmDefinition(vm.Value.Driver, vm.Value.Definition)
         {
             Identity = VmIdentity.Of(state, vm.Key),
-            Name = keepsNames ? state.Vm(vm.Key).Origin?.Name ?? vm.Key.Value : null,
+            Name = state.Vm(vm.Key).Origin?.Name ?? vm.Key.Value,
         });
-    }
 
     /// <summary>Whether a host's last boot is proven to have ended. Nothing is proven about a host that has never joined.</summary>
     private static bool HasBootEnded(HostState host) => host.Joined > Incarnation.None && !host.IsLiving;

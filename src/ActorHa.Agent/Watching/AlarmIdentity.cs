@@ -9,6 +9,6 @@ public static class AlarmIdentity
     /// <summary>Only so much of a subject counts, and is passed on to other members.</summary>
     public const int MaxSubjectLength = 100;
 
-    /// <summary>The same text for as long as the alarm lasts, on every member. An older member may send no subject.</summary>
+    /// <summary>The same text for as long as the alarm lasts, on every member.</summary>
     public static string KeyOf(AlarmDto alarm) => $"{alarm.Name}/{PlainText.Short(alarm.Subject ?? "", MaxSubjectLength)}";
 }

@@ -233,9 +233,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         public string? ProxmoxQuorum { get; init; }
     }
 
-    /// <summary>
-    /// An item of a probe: an alarm, or one of the other lists. Earlier versions skip items without a name.
-    /// </summary>
+    /// <summary>An item of a probe: an alarm, which has a name, or one of the other lists.</summary>
     private sealed record Item(
         string? Name = null,
         string? Because = null,

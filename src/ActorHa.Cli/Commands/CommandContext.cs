@@ -41,17 +41,9 @@ internal sealed record CommandContext(Terminal Terminal, AgentClient Agent, Canc
     public async Task<bool> IsRefusedAsync<T>(string path, T command)
     {
         if (!Terminal.InputIsTerminal) return false;
-        try
-        {
-            var preview = await PostWhenPossibleAsync(ApiContract.Preview + path, command);
-            if (!preview.Accepted) await RefuseAsync(preview);
-            return !preview.Accepted;
-        }
-        catch (BadRequestException)
-        {
-            // An agent before 0.5.0 has no preview.
-            return false;
-        }
+        var preview = await PostWhenPossibleAsync(ApiContract.Preview + path, command);
+        if (!preview.Accepted) await RefuseAsync(preview);
+        return !preview.Accepted;
     }
 
     /// <summary>Prints what became of a command.</summary>

@@ -25,24 +25,21 @@ internal sealed class MoveWatcher(CommandContext call, VmCommand order, bool toT
     /// <summary>Exit code 0: it has moved, or is being migrated. 1: it was refused, or has stayed.</summary>
     public async Task<int> RunAsync()
     {
-        var (before, site) = await MemberReportQuery.WithStatusAsync(call);
-        var isOlder = IsOlderAgent(site, before.Member);
-        if (order.Live == true && isOlder)
-            return await call.RefuseAsync(new(false, $"{order.Vm} cannot be moved live: the agent of this member is older than 0.3.0"));
-        var asksFirst = order.Live is null && call.Terminal.IsInteractive && !isOlder && Of(before, order.Vm)?.State == VmState.Active;
-        if (!asksFirst) return await MoveAsync(order, before, isOlder);
+        var before = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
+        var asksFirst = order.Live is null && call.Terminal.IsInteractive && Of(before, order.Vm)?.State == VmState.Active;
+        if (!asksFirst) return await MoveAsync(order, before);
 
-        var code = await MoveAsync(order with { Live = true }, before, isOlder);
+        var code = await MoveAsync(order with { Live = true }, before);
         if (!_mayNeedRestart || !call.Terminal.Agrees("Try again, and restart what cannot move live?")) return code;
-        return await MoveAsync(order, await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel), isOlder);
+        return await MoveAsync(order, await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel));
     }
 
-    private async Task<int> MoveAsync(VmCommand move, StatusDto before, bool isOlder)
+    private async Task<int> MoveAsync(VmCommand move, StatusDto before)
     {
         var result = await call.Agent.PostAsync(ApiContract.Vm, move, call.Cancel);
         (_mayNeedRestart, _group) = (result.NeedsRestart, null);
         var code = await call.TellAsync(result);
-        if (code != ExitCodes.Ok || isOlder || result.Index is not { } index) return code;
+        if (code != ExitCodes.Ok || result.Index is not { } index) return code;
         _told = index;
         try
         {
@@ -54,13 +51,6 @@ internal sealed class MoveWatcher(CommandContext call, VmCommand order, bool toT
             return ExitCodes.NoAnswer;
         }
     }
-
-    /// <summary>
-    /// An agent before 0.3.0 ignores <see cref="VmCommand.Live"/>, and would stop the VM. Nor does its status show moves.
-    /// </summary>
-    private static bool IsOlderAgent(SiteDto? site, string member) =>
-        site?.Members.FirstOrDefault(m => m.Name == member)?.Version is not { } text
-        || (Version.TryParse(text, out var version) && !Core.Feature.LiveMigration.IsIn(version));
 
     private async Task<int> FollowAsync(long index, StatusDto before)
     {

@@ -31,8 +31,6 @@ internal static class StandbyCommands
     {
         var result = await call.Agent.PostAsync(ApiContract.Standby, order, call.Cancel);
         var code = await call.TellAsync(result);
-        if (result.NeedsRestart && call.Terminal.Agrees("Go on, and restart the guests that cannot move live?"))
-            return await BeginAsync(call, order with { Live = false }, wait);
         var watches = wait || call.Terminal.OutputIsTerminal;
         if (code != ExitCodes.Ok || !watches) return code;
         try

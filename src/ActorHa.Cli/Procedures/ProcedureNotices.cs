@@ -13,11 +13,7 @@ internal static class ProcedureNotices
             // An interruption is a result too.
             await call.Agent.PostAsync(ApiContract.NotifyProcedure, new ProcedureNoticeCommand(text, hasFailed), CancellationToken.None);
         }
-        catch (BadRequestException)
-        {
-            // An agent before 0.6.0 has no such route.
-        }
-        catch (NoAnswerException e)
+        catch (Exception e) when (e is NoAnswerException or BadRequestException)
         {
             await call.Terminal.Error.WriteLineAsync($"actorha: the notification could not be queued: {e.Message}");
         }

@@ -41,9 +41,6 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
         status = await cluster.WaitUntilReadyAsync(TimeSpan.Zero, [.. undrilled, .. undrilledDevices]);
         var site = await cluster.GetAsync<SiteDto>(ApiContract.Site);
         if (only is not null && !Hosts(status).Contains(only)) throw new ProcedureException($"there is no host {only}");
-        if (site.Members.FirstOrDefault(IsTooOld) is { } old)
-            throw new ProcedureException(
-                $"{old.Name} has version {old.Version}, which cannot drill a single fence level: upgrade it first");
         List<SelfTestTarget> targets = [];
         foreach (var host in hosts)
         {
@@ -83,9 +80,6 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
         static bool IsUnchecked(ProtectionDto? protection) =>
             protection is { Ready: false, ProvenAgeMs: null, Levels.Count: > 0, Watchdog: not { IsOnlyFence: true } };
     }
-
-    private static bool IsTooOld(MemberWordDto member) =>
-        Version.TryParse(member.Version, out var version) && !Core.Feature.DrillOfOneLevel.IsIn(version);
 
     public IEnumerable<string> Describe()
     {

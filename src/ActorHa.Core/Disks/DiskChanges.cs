@@ -19,16 +19,14 @@ internal sealed class DiskChanges
         foreach (var vm in s.Derived.Operated.Where(vm => s.OperationOf(vm)!.IsMigration)) Refusal ??= WhyNotWhileMigrated(vm);
         Refusal ??= s.Config.Vms.Keys.Except(c.Release).Select(WhyStillRuns).FirstOrDefault(why => why is not null);
         var kept = s.Config.Vms.Keys.Except(c.Release).Select(Kept).OfType<VmDisksKept>().ToList();
-        var isRecorded = kept.Count == 0 || s.AllRead(kept[0]);
-        if (isRecorded) _events.AddRange(kept);
+        _events.AddRange(kept);
         foreach (var holder in kept.Where(holder => Config.Vms.ContainsKey(holder.Vm)))
             foreach (var vm in Config.Vms.Keys.Where(vm => vm != holder.Vm && After(vm).Names.Any(holder.Disks.Has)))
                 _notes.Add($"{vm} cannot start before {holder.Vm} is stopped, which still has one of its disks");
-        Refusal ??= WhyUnknown(isRecorded ? [] : kept);
+        Refusal ??= WhyUnknown();
         _events.AddRange(s.Config.Vms.Where(vm => LosesPin(vm.Key, vm.Value)).Select(vm => new VmPinned(vm.Key, null)));
-        foreach (var vm in s.Config.Vms.Keys) Refusal ??= WhyRecordIsNeeded(vm);
         _events.AddRange(Config.Vms.Keys.Select(WithoutGainedDisks).OfType<Event>());
-        _events.AddRange(LeftUnsettled().Concat(UnusedDisks.HandOver(s, v, Config)).Where(e => s.AllRead(e)));
+        _events.AddRange(LeftUnsettled().Concat(UnusedDisks.HandOver(s, v, Config)));
     }
 
     /// <summary>The configuration to apply: the file's, with the definitions that have followed running VMs.</summary>
@@ -85,15 +83,6 @@ internal sealed class DiskChanges
         if (runs) return $"{vm} cannot be removed or renamed, because {job}: wait until that is over";
         var instead = _s.IsObserving ? "; in observe mode, start it with its hypervisor instead" : "";
         return $"{vm} cannot be removed or renamed, because it {why}{instead}";
-    }
-
-    /// <summary>Beside an older member, <see cref="SameNamedDisks"/> would not hold back a VM that gets this one's local disk.</summary>
-    private string? WhyRecordIsNeeded(VmName vm)
-    {
-        if (_s.AllHave(Feature.SameNamedDisks) || _s.Vm(vm).Destroyed is not null) return null;
-        if (_s.Vm(vm).Storage is not { Replicas.IsEmpty: true } record || !record.HasAny(Before(vm).Except(After(vm)))) return null;
-        var isShared = _s.Config.Hosts.Keys.All(host => _s.Host(host).IsLiving && NewestData.OfCopies(_s, vm, host).IsYes);
-        return isShared ? null : $"the file takes a disk from {vm} that may be local: first upgrade all members to version 0.8.0";
     }
 
     /// <summary>Another VM may have used a disk since this one had it, so what the record still says of it does not count.</summary>
@@ -155,16 +144,10 @@ internal sealed class DiskChanges
         return new(vm, Before(vm).Union(state.Writes).Union(_v.Described.GetValueOrDefault(vm)?.Disks));
     }
 
-    /// <summary>
-    /// Members of earlier versions cannot record a running VM's disks: no disk goes to another VM while it might be one of those.
-    /// </summary>
-    private string? WhyUnknown(List<VmDisksKept> unrecorded)
+    /// <summary>A removed VM may still run without a record of its disks, so no other VM gets a disk that might be one of those.</summary>
+    private string? WhyUnknown()
     {
-        var losing = unrecorded.FindAll(kept => !kept.Disks.Except(After(kept.Vm)).IsEmpty).ConvertAll(kept => kept.Vm);
-        foreach (var vm in losing)
-            if (Config.Vms.ContainsKey(vm))
-                return $"{vm} is running, and the file takes a disk from it: stop it first, or upgrade all members to version 0.3.0";
-        ImmutableArray<VmName> unknown = [.. losing, .. _s.Derived.Leaving.Where(vm => _s.Vm(vm).Writes is null)];
+        var unknown = _s.Derived.Leaving.Where(vm => _s.Vm(vm).Writes is null).ToList();
         foreach (var vm in Config.Vms.Keys)
         {
             // One that never ran waits for all that were removed: see Placer.

@@ -16,15 +16,6 @@ internal static class DiskRules
                     new VmProcessAdopted(own.Vm, own.State.Epoch, own.Seen.Pid));
             if (RunningDisks.LiveOf(s, v, own) is not { } live) continue;
             var change = RunningDisks.Change(s, v, own, live);
-            if (change is not null && !s.AllRead(change))
-            {
-                no.Alarm(
-                    AlarmKind.VmDisks,
-                    own.Vm.Value,
-                    $"{own.Vm} now writes to {change.Disks}, which cannot be recorded before all members run version 0.3.0: "
-                    + "a failover would use its former disks");
-                continue;
-            }
             // A change based on an older definition would undo the rest of a new one. The driver recomputes it at once.
             if (change is not null && live.BasedOn != own.Config!.Definition && own.Seen.Condition == VmCondition.Running) continue;
             if (Record(s, own, live, change) is { } decision) return decision;
@@ -41,10 +32,7 @@ internal static class DiskRules
             var isTied = local.Length > 0 && config.Failover && state.Replication is null;
             var pin = isTied && told.Home is { } home ? new VmPin(home, local) : null;
             if (pin == state.Pin || !DescribeRules.IsMine(s, v, vm)) continue;
-            var pinned = new VmPinned(vm, pin);
-            if (s.AllRead(pinned))
-                return Decision.Record("pin", pin is null ? $"{vm} is no longer tied to one host" : Tied(vm, pin), pinned);
-            no.Alarm(AlarmKind.LocalDisk, vm.Value, Tied(vm, pin!));
+            return Decision.Record("pin", pin is null ? $"{vm} is no longer tied to one host" : Tied(vm, pin), new VmPinned(vm, pin));
         }
         return null;
     }
@@ -85,7 +73,6 @@ internal static class DiskRules
         if (unsettled != state.Unsettled)
             news.Add((new VmDisksUnsettled(vm, unsettled), unsettled is null ? "has settled disks" : $"may change its disks: {unsettled}"));
         if (records != state.Records) news.Add((new VmSnapshotsRecorded(vm, records), "has a new list of snapshots and checkpoints"));
-        if (!s.AllRead(news[0].Event)) return null;
         return Decision.Record("disks", $"{vm} {string.Join("; it ", news.Select(n => n.Words))}", news.Select(n => n.Event));
     }
 }

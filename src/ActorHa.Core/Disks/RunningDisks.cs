@@ -48,7 +48,7 @@ internal static class RunningDisks
         var configured = v.DisksOf(vm, config);
         var (before, now) = (state.Writes ?? configured, v.DisksOf(vm, config with { Definition = live.Definition }));
         var file = state.File ?? new FileDefinition(OlderDefinitions.DigestOf(config), configured);
-        if (now.Equals(before)) return ReadOnlyChange(s, own, live, new(vm, state.Epoch, live.Definition, now, file, []));
+        if (now.Equals(before)) return ReadOnlyChange(own, live, new(vm, state.Epoch, live.Definition, now, file, []));
         // A disk that was only detached is as new as it can be, and free for others.
         var left = now.Except(before).IsEmpty ? DiskSet.Empty : before.Except(now);
         ImmutableArray<ReplacedDisk> replaced =
@@ -59,10 +59,10 @@ internal static class RunningDisks
     /// <summary>
     /// The VM writes to the same disks, and reads others: its backing chain is shorter, or it has another read-only disk.
     /// </summary>
-    private static VmDisksChanged? ReadOnlyChange(ClusterState s, in SeenVm own, LiveDisks live, VmDisksChanged change)
+    private static VmDisksChanged? ReadOnlyChange(in SeenVm own, LiveDisks live, VmDisksChanged change)
     {
         // Otherwise the difference may come from a newer file, which the process does not know yet.
         var runsAsDefined = own.State is { Active: true, Writes: null, StartedWith: null } && live.BasedOn == own.Config!.Definition;
-        return runsAsDefined && s.AllRead(change) ? change : null;
+        return runsAsDefined ? change : null;
     }
 }

@@ -55,7 +55,7 @@ public static class ZfsReplicaHosts
         if (!s.IsGoingDown(r.Source) || !s.Host(r.Source).IsFit || !s.Config.Vms.TryGetValue(vm, out var config)) return null;
         if (!config.Failover || r.CompleteIn(s) is not null || r.Takeover is not null || r.On(r.Source).Failed is not null) return null;
         if (Presence.IsAnywhere(s, vm) || Presence.Of(s, vm, r.Source).IsThere != false || IsToMigrate(s, vm, r)) return null;
-        if (!s.AllHave(Feature.CompleteReplicas) || r.Chosen is not null) return null;
+        if (r.Chosen is not null) return null;
         return Others(s, config, r).Where(host => WhyNoReplica(s, config, r, host, ReplicaUse.Move) is null)
             .OrderBy(host => s.Host(host).Leaving)
             .Cast<MemberName?>()

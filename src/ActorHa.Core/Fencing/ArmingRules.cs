@@ -42,7 +42,7 @@ internal static class ArmingRules
         Event[] guids = [.. ForeignGuids.News(s, host, check)];
         var hasNewGuid = ForeignGuids.HasUnrecorded(s, host, check);
         var isToArm = check.Ready && (h.Armed != check.Fingerprint || guids.Length > 0);
-        var mayArm = (v.IsHost || !OnlyHostsArm(s)) && s.AllRead(guids);
+        var mayArm = v.IsHost || !OnlyHostsArm(s);
         if (isToArm && mayArm)
             return Decision.Record(
                 "arm",
@@ -56,8 +56,6 @@ internal static class ArmingRules
 
     private static string? WhyUnprotected(ClusterState s, View v, in ConfiguredHost configured, Protection? check)
     {
-        if (check is { ForeignGuids.IsEmpty: false } && !s.AllHave(Feature.ForeignGuids))
-            return $"{check.Detail}; until all members run {Feature.ForeignGuids.Release}, that also needs check-guid = no";
         var awaitsHost = OnlyHostsArm(s) && configured.State.Armed != configured.Fingerprint;
         if (check is { Wrong: false } && awaitsHost) return WhyNoHostArms(v, check);
         if (check is { Ready: false }) return check.Detail;

@@ -51,7 +51,7 @@ internal static class AutomaticPowerOn
     /// <summary>Fenced by ActorHa rather than powered off by an operator, and not back yet.</summary>
     private static bool IsFencedByDevice(HostState h) => h is { IsLiving: false, IsClosed: false, SwitchedOff.ByOperator: false };
 
-    /// <summary>The record of 0.6.0, which is also written while such a member remains.</summary>
+    /// <summary>A journal of 0.6.0 has this record in the place of a <see cref="PowerCut"/>.</summary>
     private static bool WasRunningByItsProof(HostState h) => IsFencedByDevice(h) && h.SwitchedOff!.WasRunning;
 
     private static bool IsAwaitedByReplica(ClusterState s, View v, MemberName host) =>

@@ -29,7 +29,7 @@ public sealed record Drill(string Operator, MemberName Executor, Epoch Request, 
     /// <summary>What went wrong.</summary>
     public string Fault { get; init; } = "";
 
-    /// <summary>What it tests; null if a member had an older version when it began.</summary>
+    /// <summary>What it tests; null in a drill that was recorded before 0.6.0.</summary>
     [Since("0.6.0")]
     public DrillScope? Scope { get; init; }
 

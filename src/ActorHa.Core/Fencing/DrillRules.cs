@@ -40,7 +40,6 @@ internal static class DrillRules
 
         var request = s.LastEpoch.Next();
         var began = new DrillBegan(c.Host, request, v.Self, c.Operator) { Scope = scope };
-        if (c.Level is null && !s.AllRead(began)) began = began with { Scope = null };
         Event[] skipped = level > 0 ? [new FenceLevelFailed(request, c.Host, level - 1, "skipped: the drill tests a later level")] : [];
         var what = levels > 1 ? $"fence level {level + 1} of {c.Host}" : $"{c.Host}";
         return Decision.Record("drill", $"{c.Operator} drills {what}: powering it off ({request}){HostInventory.Note(s, c.Host)}",
@@ -143,7 +142,7 @@ internal static class DrillRules
         return isDown || PowerRules.WhyNot(s, v, host) is not null;
     }
 
-    /// <summary>Does not apply if an older member has let another level give the proof.</summary>
+    /// <summary>Does not apply if another level has given the proof.</summary>
     private static Decision? LevelHasCut(ClusterState s, MemberName host, HostState h, Drill d)
     {
         var level = LevelOf(s, host, d);

@@ -16,7 +16,7 @@ internal static class FalseOffRules
 
             var disarmed = FenceLevels.Result(s, host, level, hasCut: false);
             var because = $"{Describe(host, level)}: the level is disarmed until it passes a drill";
-            if (s.AllRead(disarmed)) return Decision.Record("false-off", because, disarmed);
+            return Decision.Record("false-off", because, disarmed);
         }
         return null;
     }

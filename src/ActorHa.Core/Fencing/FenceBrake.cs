@@ -25,21 +25,16 @@ internal static class FenceBrake
     /// Whether a fence may leave only half of the hosts: two of four with a witness, or three of six, can have the quorum. Not if the
     /// host still responds, because the quorum may depend on its etcd member.
     /// </summary>
-    public static bool MayLeaveHalf(ClusterState s, Verdict verdict) =>
-        verdict is Verdict.Silent or Verdict.PoweredOff && s.AllHave(Feature.HalfOfTheHostsFenced);
+    public static bool MayLeaveHalf(Verdict verdict) => verdict is Verdict.Silent or Verdict.PoweredOff;
 
-    /// <summary>
-    /// The next request, which <see cref="WhyNot"/> has allowed. Earlier versions can read it if they would have allowed it.
-    /// </summary>
+    /// <summary>The next request, which <see cref="WhyNot"/> has allowed.</summary>
     public static FenceRequested Requested(ClusterState s, MemberName host, MemberName asker, FenceReason reason, string? person = null)
     {
         var request = new FenceRequested(s.LastEpoch.Next(), host, s.Host(host).Joined, asker, person)
         {
             LeavesHalf = WhyNot(s, host) is not null,
         };
-        if (request.Reason == reason) return request;
-        var withReason = request with { RecordedReason = reason };
-        return s.AllRead(withReason) ? withReason : request with { Operator = person ?? reason.PolicyName() };
+        return request.Reason == reason ? request : request with { RecordedReason = reason };
     }
 
     /// <summary>How many hosts may have a fence pending at once.</summary>

@@ -8,7 +8,7 @@ namespace ActorHa.Core;
 /// </summary>
 public sealed record FenceRequested(Epoch Request, MemberName Host, Incarnation Incarnation, MemberName Asker, string? Operator) : Event
 {
-    /// <summary>Only half of the hosts stay eligible. Earlier versions require a majority of them.</summary>
+    /// <summary>Only half of the hosts stay eligible, and not a majority of them.</summary>
     [Since("0.3.0")]
     public bool LeavesHalf { get; init; }
 
@@ -48,7 +48,7 @@ public sealed record FenceSwitching(Epoch Request, MemberName Host, MemberName E
 /// <summary>The executor sends nothing more. With <paramref name="AllAnswered"/>, none of its commands can take effect later.</summary>
 public sealed record FenceEnded(Epoch Request, MemberName Host, long Switch, bool AllAnswered, string Reason) : Event
 {
-    /// <summary>The device has refused a command. This is not recorded while a member has an older version.</summary>
+    /// <summary>The device has refused a command.</summary>
     [Since("0.5.0")]
     public bool IsRefused { get; init; }
 
@@ -150,14 +150,13 @@ public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Inca
     [Since("0.5.0")]
     public bool StaysOff { get; init; }
 
-    /// <summary>The same proof, with the marks of an orderly shutdown where that is so and all members can read them.</summary>
+    /// <summary>The same proof, with the marks of an orderly shutdown where that is so.</summary>
     internal HostFenced Marked(ClusterState s)
     {
         if (!s.Host(Host).Leaving || Presence.Vms(s, Host).Count > 0) return this;
         // A host that an operator powers off stays off anyway.
         var staysOff = s.Host(Host) is { Request.Operator: null, IsRebooting: false };
-        HostFenced[] newestFirst = [this with { WasShutDown = true, StaysOff = staysOff }, this with { WasShutDown = true }];
-        return Array.Find(newestFirst, marked => s.AllRead(marked)) ?? this;
+        return this with { WasShutDown = true, StaysOff = staysOff };
     }
 
     /// <inheritdoc/>
@@ -196,7 +195,7 @@ public sealed record Proof(string Method, ImmutableArray<string> Says, TimeSpan?
     /// <summary>An operator's confirmation.</summary>
     public const string Person = "person";
 
-    /// <summary>The device was on before the cut. It stands in for a <see cref="PowerCut"/> while a member is older than 0.7.0.</summary>
+    /// <summary>The device was on before the cut. A journal of 0.6.0 has this in the place of a <see cref="PowerCut"/>.</summary>
     [Since("0.6.0")]
     public bool WasRunning { get; init; }
 

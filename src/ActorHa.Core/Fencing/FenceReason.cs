@@ -29,7 +29,7 @@ public static class FenceReasons
     public static bool IsPolicy(this FenceReason reason) => reason is FenceReason.Isolation or FenceReason.LostStorage;
 
     /// <summary>
-    /// The reason of a request that records none. Version 0.4.0 writes the name of a policy in the place of an operator's.
+    /// The reason of a request that records none. A journal of 0.4.0 has the name of a policy in the place of an operator's.
     /// </summary>
     internal static FenceReason Implied(string? person) => person switch
     {
@@ -39,7 +39,7 @@ public static class FenceReasons
         _ => FenceReason.Operator,
     };
 
-    /// <summary>The name under which version 0.4.0 knows a policy; null for any other reason.</summary>
+    /// <summary>The name of the policy that has this reason; null for any other reason.</summary>
     public static string? PolicyName(this FenceReason reason) => reason switch
     {
         FenceReason.Isolation => LinkRules.Policy,

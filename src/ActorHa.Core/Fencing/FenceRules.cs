@@ -105,7 +105,6 @@ internal static class FenceRules
             if (!hasUnrecordedStop) continue;
             if (!isOfCurrentAttempt && !report.AllAnswered) continue;
             var ended = new FenceEnded(request, host, report.Switch, report.AllAnswered, report.Detail) { IsRefused = report.IsRefused };
-            if (!s.AllRead(ended)) ended = ended with { IsRefused = false };
             return Decision.Record("stand-down", $"{v.Self} stops sending power-off commands for {host}: {report.Detail}", ended);
         }
         return null;
@@ -119,7 +118,7 @@ internal static class FenceRules
             if (h.Request is not { } r) continue;
             var isOurs = r.Executor == v.Self && r.ExecutorRun == v.Run;
             if (!isOurs) continue;
-            if (v.Fencers.GetValueOrDefault(host) is not { Outcome: FencerOutcome.Proven, Proof: { } read } report) continue;
+            if (v.Fencers.GetValueOrDefault(host) is not { Outcome: FencerOutcome.Proven, Proof: { } proof } report) continue;
             if (report.Switch != r.SwitchIndex)
             {
                 no.Say(
@@ -127,7 +126,6 @@ internal static class FenceRules
                     $"stale proof about {host} from entry {report.Switch}: the power-off entry of request {r.Number} is {r.SwitchIndex}");
                 continue;
             }
-            var proof = PowerCutRules.WithFinding(s, host, read, report);
             if (WatchdogRules.NeedsTwoProofs(s, host))
             {
                 if (WatchdogRules.Half(host, r, report, proof) is { } half) return half;
@@ -188,8 +186,7 @@ internal static class FenceRules
             var isRecordDue = v.SinceLearned(r.ProgressIndex) >= s.Config.Timers.TakeoverAfter / 2;
             if (!isOnSchedule || !isRecordDue) continue;
             var progress = new FenceProgressed(host, r.SwitchIndex);
-            if (s.AllRead(progress))
-                return Decision.Record("fence-progress", $"{v.Self} is still fencing {host}: {report.Detail}", progress);
+            return Decision.Record("fence-progress", $"{v.Self} is still fencing {host}: {report.Detail}", progress);
         }
         return null;
     }
@@ -204,7 +201,7 @@ internal static class FenceRules
             var watchdogWait = h.Watchdog?.Wait() ?? TimeSpan.Zero;
             var limit = StallsAfter + watchdogWait;
             var stalled = new FenceStalled(h.Request!.Number, host);
-            if (v.SinceLearned(h.Request.Index) > limit && s.AllRead(stalled))
+            if (v.SinceLearned(h.Request.Index) > limit)
                 return Decision.Record(
                     "fence-stalled", $"{host} is not proven off after {Spans.Of(limit)}: other fences no longer wait for that", stalled);
         }

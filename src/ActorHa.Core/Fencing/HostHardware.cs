@@ -69,7 +69,7 @@ public static class HardwareRules
 
         var (uuid, serial, hasBattery) = v.Hardware;
         var battery = hasBattery ? ", and a battery" : "";
-        var voided = DrillsOfFormerMachine(s, v).Where(e => s.AllRead(e)).ToList();
+        var voided = DrillsOfFormerMachine(s, v).ToList();
         var consequence = voided.Count > 0 ? ": it is another machine, which needs its own drills" : "";
         return Decision.Record(
             "hardware",

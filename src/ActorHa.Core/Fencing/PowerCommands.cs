@@ -69,7 +69,7 @@ internal static class PowerCommands
         if (!v.MayFence(s)) return Decision.NotHere(PowerRules.NoDevices);
         if (!h.IsLiving) return Decision.Refused(WhyNotOff(s, v, host) ?? OffAlready(v, host));
         if (h.IsClosed) return Decision.Refused($"{host} is being fenced already");
-        if (FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(s, v.Peer(host).Verdict)) is { } brake) return Decision.Refused(brake);
+        if (FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(v.Peer(host).Verdict)) is { } brake) return Decision.Refused(brake);
         if (v.IsHost && !s.Host(v.Self).IsFit)
             return Decision.NotHere($"{v.Self} may not run VMs yet, or is being fenced: run the command on another member");
         return null;

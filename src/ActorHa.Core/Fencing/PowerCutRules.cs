@@ -18,8 +18,7 @@ internal static class PowerCutRules
         var reason = h.Request?.Reason ?? FenceReason.SilentHost;
         if (h.OpenCut is not null || !IsToBeUndone(s, reason)) return [switching];
 
-        var found = new PowerFound(request, host, BeforeFirstCommand(h, v.Peer(host)));
-        return s.AllRead(found) ? [switching, found] : [switching];
+        return [switching, new PowerFound(request, host, BeforeFirstCommand(h, v.Peer(host)))];
     }
 
     /// <summary>The rule: records a later finding that changes whether the power is given back. It comes before the proof.</summary>
@@ -56,18 +55,10 @@ internal static class PowerCutRules
             // Every command was authorised before the request ended.
             var sinceExpiry = v.SinceLearned(v.RequestEnded.GetValueOrDefault(host)) - s.Config.Timers.SetLifetime;
             var lapsed = new PowerCutLapsed(host);
-            if (sinceExpiry > LapsesAfter && s.AllRead(lapsed))
+            if (sinceExpiry > LapsesAfter)
                 return Decision.Record("power-lapsed", $"no fence device has answered for {host}, so it will not be powered on", lapsed);
         }
         return null;
-    }
-
-    /// <summary>The device's proof. While a member is older than 0.7.0, it also has to carry what its executor has found.</summary>
-    public static Proof WithFinding(ClusterState s, MemberName host, Proof proof, FencerReport report)
-    {
-        var h = s.Host(host);
-        var isUnrecorded = h.OpenCut is null && IsToBeUndone(s, h.Request!.Reason);
-        return isUnrecorded && report.Found == Power.On ? proof with { WasRunning = true } : proof;
     }
 
     private static Power BeforeFirstCommand(HostState h, PeerView peer)

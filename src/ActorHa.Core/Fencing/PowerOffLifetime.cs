@@ -45,8 +45,7 @@ public static class PowerOffLifetime
             if (h.OpenSwitches.IsEmpty || h.Request?.Executor is not null) continue;
             if (Left(s, v, host) > -s.Config.Timers.TakeoverAfter || !IsOver(s, v, host)) continue;
             var expired = new PowerOffsExpired(host);
-            if (s.AllRead(expired))
-                return Decision.Record("expired", $"no earlier power-off command for {host} can take effect any more", expired);
+            return Decision.Record("expired", $"no earlier power-off command for {host} can take effect any more", expired);
         }
 
         return null;

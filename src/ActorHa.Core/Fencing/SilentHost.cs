@@ -32,7 +32,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
             return Alarm(AlarmKind.Maintenance, $"{host} is {_seems}: it is not fenced because maintenance is on");
         if (!_readsOff && IsToBeBack)
             return Waits($"{host} announced that its agent stops for {h.Announced!.Within.TotalSeconds:0} s: waiting");
-        return FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(s, peer.Verdict)) is { } brake ? Alarm(AlarmKind.Brake, brake) : null;
+        return FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(peer.Verdict)) is { } brake ? Alarm(AlarmKind.Brake, brake) : null;
     }
 
     private Refusal? WhyNotByUs()

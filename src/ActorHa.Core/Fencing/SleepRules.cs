@@ -24,9 +24,7 @@ internal static class SleepRules
         if (!v.IsHost || me.CanSleep == v.CanSleep || me.Boot != v.Boot) return null;
         // It may have slept since that request, and its watchdog with it: the wait for the reset would end too early.
         if (me.IsClosed && v.CanSleep.Length == 0) return null;
-        var changed = new SleepChanged(v.Self, v.CanSleep);
-        if (!s.AllRead(changed)) return null;
         var because = v.CanSleep.Length == 0 ? $"{v.Self} can no longer sleep" : $"{v.Self} can sleep: {v.CanSleep}";
-        return Decision.Record("sleep", because, changed);
+        return Decision.Record("sleep", because, new SleepChanged(v.Self, v.CanSleep));
     }
 }

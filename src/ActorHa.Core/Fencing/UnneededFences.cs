@@ -43,7 +43,7 @@ internal static class UnneededFences
     public static Event[] DropReason(ClusterState s, View v, MemberName host, FenceRequest request)
     {
         var changed = new FenceReasonChanged(request.Number, host, Operator: null);
-        return request.EverSwitched && DisputeFor(s, v, host, request) is { } disputed ? [changed, disputed] : [changed];
+        return request.EverSwitched && DisputeFor(v, host, request) is { } disputed ? [changed, disputed] : [changed];
     }
 
     private static Decision EndPolicy(ClusterState s, View v, MemberName host, FenceRequest request, string why) => Decision.Record(
@@ -69,13 +69,10 @@ internal static class UnneededFences
     {
         if (request.Phase(s.Host(host)) != FencePhase.ChallengedAnew) return null;
         var hasResponded = v.Peer(host).AnsweredAt >= v.Learned.Of(request.Challenged, v.Now);
-        if (!hasResponded || s.Config.Policies.FenceWhenAgentLost || DisputeFor(s, v, host, request) is not { } disputed) return null;
+        if (!hasResponded || s.Config.Policies.FenceWhenAgentLost || DisputeFor(v, host, request) is not { } disputed) return null;
         return Decision.Record("dispute", $"{host} responds to {v.Self}, only its agent is down (request {request.Number})", disputed);
     }
 
-    private static FenceDisputedByPeer? DisputeFor(ClusterState s, View v, MemberName host, FenceRequest request)
-    {
-        var disputed = new FenceDisputedByPeer(request.Number, host);
-        return v.Peer(host).Verdict == Verdict.AgentSilent && s.AllRead(disputed) ? disputed : null;
-    }
+    private static FenceDisputedByPeer? DisputeFor(View v, MemberName host, FenceRequest request) =>
+        v.Peer(host).Verdict == Verdict.AgentSilent ? new(request.Number, host) : null;
 }

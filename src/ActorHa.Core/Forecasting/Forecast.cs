@@ -105,7 +105,7 @@ public static class Forecast
         if (!s.Config.Vms.Keys.Any(vm => Placer.IsHeld(s, vm, host))) return $"{host} has no VM that may move";
         if (usable.Count == 0) return "no other host can take VMs";
         if (HostReports.Awaited(s) is { } awaited && awaited != host) return $"{awaited} has not reported since the journal was restored";
-        return s.Host(host).IsClosed ? null : FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(s, Verdict.PoweredOff));
+        return s.Host(host).IsClosed ? null : FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(Verdict.PoweredOff));
     }
 
     private static (string? WhyNot, TimeSpan? WatchdogWait) ProofOf(

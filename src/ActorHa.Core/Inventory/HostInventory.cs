@@ -21,13 +21,6 @@ public sealed record HostInventory(Incarnation Incarnation)
     internal static string Note(ClusterState s, MemberName host) =>
         RunningUnmanaged(s, host) is [_, ..] guests ? $"; {host} runs guests that ActorHa does not manage or move: {guests}" : "";
 
-    /// <summary>A guest as all members can read it.</summary>
-    internal static HostGuest Recordable(ClusterState s, HostGuest guest)
-    {
-        var sized = guest.IsRunning && s.AllHave(Feature.GuestMemory) ? guest : guest with { MemoryMb = 0 };
-        return guest.CopyOf is null || s.AllHave(Feature.GuestCopies) ? sized : sized with { CopyOf = null };
-    }
-
     /// <summary>The unmanaged guests of a host, as it last reported them.</summary>
     public static IEnumerable<HostGuest> Unmanaged(ClusterState s, MemberName host)
     {

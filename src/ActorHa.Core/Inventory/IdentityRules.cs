@@ -21,7 +21,7 @@ internal static class IdentityRules
         foreach (var described in s.Derived.Described(v))
         {
             var vm = described.Vm;
-            if (Change(described) is not { } change || !DescribeRules.IsMine(s, v, vm) || !s.AllRead(change)) continue;
+            if (Change(described) is not { } change || !DescribeRules.IsMine(s, v, vm)) continue;
             if (change is VmDestroyed destroyed) return Decision.Record("identity", $"{vm} was destroyed: {destroyed.Reason}", destroyed);
             if ((identified ??= []).Count < MaxPerEntry) identified.Add((VmIdentified)change);
         }

@@ -15,7 +15,7 @@ internal static class InventoryRules
         var last = s.Host(v.Self).Inventory;
         var known = Current(s, v);
         var guests = listed.Guests.Where(guest => guest.Vm is not { } vm || !s.Vms.ContainsKey(vm))
-            .Select(guest => HostInventory.Recordable(s, guest with { Vm = null, DiskIds = DiskIds(guest, known) }))
+            .Select(guest => guest with { Vm = null, DiskIds = DiskIds(guest, known), MemoryMb = guest.IsRunning ? guest.MemoryMb : 0 })
             .DistinctBy(guest => guest.Key)
             .ToList();
         ImmutableArray<HostGuest> changed =
@@ -27,7 +27,7 @@ internal static class InventoryRules
         ImmutableArray<string> removed = [.. known.Guests.Keys.Except(guests.Select(guest => guest.Key)).Take(MaxPerEntry)];
         var recorded = new InventoryChanged(v.Self, known.Incarnation, changed, removed) { Processes = known.Processes };
         var isOfEarlierBoot = last is { Guests.IsEmpty: false } && last.Incarnation != known.Incarnation;
-        if ((isOfEarlierBoot || changed.Length + removed.Length > 0) && s.AllRead(recorded))
+        if (isOfEarlierBoot || changed.Length + removed.Length > 0)
             return Decision.Record("inventory", Sentence(v.Self, known, changed, removed), recorded);
         if (v.NearlyFull.Length == 0) s.Derived.RecordedListing = listed;
         return null;
@@ -55,7 +55,7 @@ internal static class InventoryRules
             }
             if (s.Maintenance is null || seen.Condition != VmCondition.Running || found.Config is not { } config) continue;
             var started = With(known.Processes.Add(vm));
-            if (IsAccountedFor(s, v, found) || !s.AllRead(started)) continue;
+            if (IsAccountedFor(s, v, found)) continue;
             var isWanted = !state.Wanted && config.HasOtherStarters && !seen.Activity.IsBackup;
             Event[] wanted = isWanted ? [new VmWanted(vm, true, seen.Activity.Task?.User ?? config.Driver)] : [];
             return Decision.Record("inventory", $"{vm} was started on or migrated to {v.Self} in maintenance", [started, .. wanted]);

@@ -38,12 +38,11 @@ internal static class OutsideRules
     }
 
     /// <summary>What records that an operator's migration to an unknown target may have completed before its source was lost.</summary>
-    public static Event[] AfterLoss(ClusterState s, in SeenVm found, VmOperation operation)
+    public static Event[] AfterLoss(in SeenVm found, VmOperation operation)
     {
         // A hypervisor that commits migrations itself says where the VM is.
         if (operation.Migration is not null || found.Config?.Capabilities.CommitsMigrations != false) return [];
-        var left = new VmLeftCluster(found.Vm, $"was being migrated to an unknown target when {operation.Host} was lost");
-        return s.AllRead(left) ? [left] : [];
+        return [new VmLeftCluster(found.Vm, $"was being migrated to an unknown target when {operation.Host} was lost")];
     }
 
     /// <summary>
@@ -57,7 +56,7 @@ internal static class OutsideRules
             var isOutside = found.State.Outside is not null;
             var hasLeft = found.Owned && WasMigratedAway(found);
             var isUnrecorded = hasLeft && !isOutside;
-            if (isUnrecorded && Departure(s, v, found.Vm) is { } left) yield return left;
+            if (isUnrecorded) yield return Departure(v, found.Vm);
             // A newer epoch was assigned by the lost entries, which knew where the VM had gone.
             var runsAgain = found.Seen is { Condition: VmCondition.Running, Epoch: { } epoch } && epoch.CompareTo(found.State.Epoch) > 0;
             if (isOutside && runsAgain) yield return new VmReturned(found.Vm);
@@ -72,12 +71,8 @@ internal static class OutsideRules
         return found.Seen.MigratedUnder == found.State.Epoch || (hasLeftUnseen && found is { Owned: true, State.Active: true });
     }
 
-    /// <summary>Null while a member could not read it.</summary>
-    private static VmLeftCluster? Departure(ClusterState s, View v, VmName vm)
-    {
-        var left = new VmLeftCluster(vm, $"was migrated away from {v.Self}, and no member has received it");
-        return s.AllRead(left) ? left : null;
-    }
+    private static VmLeftCluster Departure(View v, VmName vm) =>
+        new(vm, $"was migrated away from {v.Self}, and no member has received it");
 
     /// <summary>Only once the journal has the process: until then, nothing else keeps the VM from being started.</summary>
     private static bool HasArrived(ClusterState s, View v, in SeenVm found)
@@ -95,11 +90,10 @@ internal static class OutsideRules
         var wasOurs = WasOwnersProcess(v, found);
         if (!wasOurs && !WasOnlyUnownedProcess(s, v, vm)) return null;
         if (IsSentToMember(s.OperationOf(vm)?.Migration)) return null;
-        if (Departure(s, v, vm) is not { } left) return null;
 
         Event[] ended = wasOurs ? [new VmExited(vm, found.State.Epoch, ByGuest: false)] : [];
         var search = s.OperationOf(vm) is { IsMigrating: true } ? [] : Searches.Begin(s, v, vm);
-        return Decision.Record("outside", $"{vm} was migrated away from {v.Self} outside ActorHa", [left, .. ended, .. search]);
+        return Decision.Record("outside", $"{vm} was migrated away from {v.Self} outside ActorHa", [Departure(v, vm), .. ended, .. search]);
     }
 
     private static bool WasOwnersProcess(View v, in SeenVm found)

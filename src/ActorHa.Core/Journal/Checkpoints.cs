@@ -77,7 +77,7 @@ internal static class CheckpointRules
     {
         var last = s.Checkpoint ?? None;
         if (!IsDue(s, v, last) || !s.IsPresentBoot(v)) return null;
-        if (!s.AllHave(Feature.Checkpoints) || v.SinceLearned(last.Index) < MinInterval) return null;
+        if (v.SinceLearned(last.Index) < MinInterval) return null;
         if (IsFailingOverOrMigrating(s, v)) return null;
         var deletable = new JournalHead(v.Growth.Generation, last.Index, "").Position;
         if (v.Growth.Archived <= deletable) return null;
@@ -90,7 +90,7 @@ internal static class CheckpointRules
     {
         if (s.Index - last.Index >= v.Growth.MaxEntries || v.Growth.Bytes >= MaxBytes) return true;
 
-        // Only the second checkpoint deletes anything. A journal that has grown under an earlier version gets it at once.
+        // Only the second checkpoint deletes anything. A journal that has grown without checkpoints gets it at once.
         var isOvergrown = last.Index > 2 * v.Growth.MaxEntries || v.NearlyFull.Length > 0;
         return last.Previous == 0 && isOvergrown;
     }

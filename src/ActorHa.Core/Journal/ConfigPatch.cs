@@ -11,22 +11,17 @@ namespace ActorHa.Core;
 /// <param name="Removed">The VMs that the configuration no longer has.</param>
 public sealed record ConfigPatch(ImmutableArray<TextPiece> Text, ImmutableArray<TextPiece> Undo, ImmutableArray<VmName> Removed)
 {
-    /// <summary>A shorter text saves too little to give up the way back to 0.4.0 for it.</summary>
-    private const int LongText = 8 << 10;
-
-    /// <summary>The events with a patch in place of a whole configuration, if all members can read that.</summary>
+    /// <summary>The events with a patch in place of a whole configuration, if that is smaller.</summary>
     /// <param name="before">The state before the events.</param>
     /// <param name="events">The events of one entry.</param>
     public static ImmutableArray<Event> Shorten(ClusterState before, ImmutableArray<Event> events)
     {
         if (before.ConfigNumber == 0 || events.OfType<ConfigurationApplied>().FirstOrDefault() is not { } whole) return events;
-        var isWorthIt = Feature.ConfigPatches.IsIn(before.Needs) || whole.Text.Length > LongText;
-        if (!isWorthIt) return events;
 
         var at = events.IndexOf(whole);
         var patched = Patched(before.Evolve(events[..at], before.Index + 1), whole);
-        var isUsable = before.AllRead(patched) && JournalCodec.SizeOf(patched) < JournalCodec.SizeOf(whole);
-        return isUsable ? events.SetItem(at, patched) : events;
+        var isSmaller = JournalCodec.SizeOf(patched) < JournalCodec.SizeOf(whole);
+        return isSmaller ? events.SetItem(at, patched) : events;
     }
 
     /// <summary>The event as it would be without a patch; null if the patch does not fit this state.</summary>

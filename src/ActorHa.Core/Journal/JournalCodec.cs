@@ -125,7 +125,7 @@ public static class JournalCodec
     }
 
     /// <summary>
-    /// Omits a new field while it has its default, so that older members can read entries that do not use it, and get the same hash.
+    /// Omits a new field while it has its default, so that entries and states that do not use it keep their bytes and their hash.
     /// </summary>
     private static void LeaveOutDefaults(JsonTypeInfo info)
     {

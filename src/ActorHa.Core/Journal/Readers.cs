@@ -1,59 +1,44 @@
-using System.Collections.Immutable;
-
 namespace ActorHa.Core;
 
 /// <summary>
-/// Lets members of two versions work together. An unreadable entry would make a member read-only, so nothing new is recorded until every
-/// member runs a version that reads it. After that no member can be downgraded, and the check always passes for that version.
+/// The gate of a rolling upgrade, which goes from one release to the next. An unreadable entry would make a member read-only, so nothing
+/// that the previous release cannot read is recorded until every member that has ever joined runs this one.
 /// </summary>
 public static class Readers
 {
     /// <summary>The version of these rules.</summary>
     public static Version Today { get; } = Version.Parse(typeof(Readers).Assembly.GetName().Version!.ToString(3));
 
-    /// <summary>Whether every member has this feature, and can read what it records.</summary>
-    public static bool AllHave(this ClusterState s, Feature feature) => WhyNot(s, feature) is null;
-
-    /// <summary>Whether that member's latest agent has this feature. False if it has never started.</summary>
-    public static bool Has(this ClusterState s, MemberName member, Feature feature) =>
-        s.Agents.TryGetValue(member, out var run) && feature.IsIn(run.Version);
-
-    /// <summary>Whether that member's latest agent lacks this feature. False if it has never started.</summary>
-    public static bool Lacks(this ClusterState s, MemberName member, Feature feature) =>
-        s.Agents.ContainsKey(member) && !s.Has(member, feature);
-
-    /// <summary>A message naming the members that do not have this feature yet; null if all do.</summary>
-    internal static string? WhyNot(ClusterState s, Feature feature) => WhyNot(s, [new SchemaAddition(feature.Name, feature.Release)]);
-
-    /// <summary>Whether every member can read these events. A rule with an older fallback uses that until they can.</summary>
-    public static bool AllRead(this ClusterState s, params ReadOnlySpan<Event> events)
-    {
-        foreach (var e in events)
-            if (WhyNot(s, e) is not null) return false;
-        return true;
-    }
+    /// <summary>The release before this one, and the only other one that may run beside it.</summary>
+    public static Version Previous { get; } = new(0, 8, 0);
 
     /// <summary>
-    /// Which members cannot read this event yet; null if all can. A host that has never joined cannot block the entry that says so.
+    /// Whether every member that has ever joined runs this release. A rule that must not wait, as in a failover, asks this before it adds
+    /// something new to its entry.
     /// </summary>
-    internal static string? WhyNot(ClusterState s, Event e) =>
-        WhyNot(s, SchemaAdditions.In(e), e is HostsNotJoined missing ? member => !missing.Hosts.Contains(member) : null);
+    public static bool AllRunThisRelease(this ClusterState s) => !MembersBefore(s, Today).Any();
 
-    /// <summary>A message naming the members that cannot read these additions yet; null if all can.</summary>
+    /// <summary>A message naming the members that cannot read these additions yet; null if they may be recorded.</summary>
     /// <param name="s">The state.</param>
-    /// <param name="words">The schema additions in what is to be recorded.</param>
+    /// <param name="additions">The schema additions in what is to be recorded.</param>
     /// <param name="matters">Which members are to read it; null = all.</param>
-    public static string? WhyNot(ClusterState s, IEnumerable<SchemaAddition> words, Func<MemberName, bool>? matters = null)
+    public static string? WhyNot(ClusterState s, IEnumerable<SchemaAddition> additions, Func<MemberName, bool>? matters = null)
     {
-        if (words.MaxBy(w => w.Since) is not var (name, since) || since <= s.Needs) return null;
-        var members = s.Config.Hosts.Keys.Concat(s.Config.Witnesses).Where(m => matters?.Invoke(m) != false);
-        var behind = members.Where(m => !(s.Agents.TryGetValue(m, out var run) && run.Version >= since)).ToList();
-        if (behind.Count == 0) return null;
-        var others = string.Join(", ", behind.Select(Runs));
-        return $"{name} needs version {since} on every member, and {others}: start each in that version first";
+        if (additions.MaxBy(addition => addition.Since) is not var (name, since)) return null;
+        if (since <= Previous || since <= s.Needs) return null;
 
-        string Runs(MemberName m) => s.Agents.TryGetValue(m, out var run) ? $"{m} runs {run.Version}" : $"{m} has not started yet";
+        var behind = MembersBefore(s, since).Where(member => matters?.Invoke(member) != false).ToList();
+        if (behind.Count == 0) return null;
+        var others = string.Join(", ", behind.Select(member => $"{member} runs {s.Agents[member].Version}"));
+        return $"{name} needs version {since} on every member, and {others}: start each in that version first";
     }
+
+    /// <summary>The configured members whose latest agent is older than that version. One that has never joined has none.</summary>
+    internal static IEnumerable<MemberName> MembersBefore(ClusterState s, Version version) =>
+        from agent in s.Agents
+        where agent.Value.Version < version
+        where s.Config.Hosts.ContainsKey(agent.Key) || s.Config.Witnesses.Contains(agent.Key)
+        select agent.Key;
 
     /// <summary>An entry's explanation, with a note if the entry rules out the way back to a version that a member has run.</summary>
     internal static string Because(string because, ClusterState before, ClusterState after, Version oldest) =>

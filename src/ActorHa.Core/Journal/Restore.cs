@@ -180,7 +180,7 @@ internal static class RestoreRules
     /// </summary>
     private static bool IsLeftToTheSearch(ClusterState s, VmName vm) =>
         s.OperationOf(vm) is not null
-        || s.Restored == 0 && (s.Vm(vm).Search is not null || (s.Maintenance is not null && Searches.CanSearch(s)));
+        || s.Restored == 0 && (s.Vm(vm).Search is not null || s.Maintenance is not null);
 
     /// <summary>Whether a host that has reported in this generation has more to report: the VM is new, or was started by others.</summary>
     private static bool IsNews(ClusterState s, View v, HostState me, VmName vm, VmState state)

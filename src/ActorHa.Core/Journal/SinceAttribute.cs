@@ -2,8 +2,8 @@ namespace ActorHa.Core;
 
 /// <summary>
 /// Names the first version that can read an event, a stored field, an enum value or, with <see cref="Word"/>, a string value of a field.
-/// Nothing else is needed: a marked field is not written while it has its default, and nothing marked is recorded until every member can
-/// read it (<see cref="Readers"/>). Anything unmarked dates from 0.1.0, and every version reads it.
+/// A marked field is not written while it has its default, and what the previous release cannot read waits for the
+/// upgrade (<see cref="Readers"/>). Anything unmarked dates from 0.1.0. Old marks stay: they enter the hashes of stored journals.
 /// </summary>
 /// <param name="version">As in Directory.Build.props: <c>0.2.0</c>.</param>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Property | AttributeTargets.Field, AllowMultiple = true, Inherited = false)]

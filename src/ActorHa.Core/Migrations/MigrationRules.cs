@@ -30,7 +30,7 @@ internal static class MigrationRules
             if (found.Config is not { HasOtherStarters: true } config || s.HasStray(vm)) continue;
             // A search decides about what a migration has left. A migration that is under way ends with a search of its own.
             if (s.OperationOf(vm) is { } open ? open.Migration is not null : state.Search is not null) continue;
-            if (!OperationRecords.CanRecord(s) || Eligibility.Of(Purpose.Receive, s, v, vm, v.Self) is not null) continue;
+            if (Eligibility.Of(Purpose.Receive, s, v, vm, v.Self) is not null) continue;
             var task = seen.Activity.Task ?? new HypervisorTask(OperationKind.Migration, config.Driver, "");
             var begun = StartGrants.Migration(s, v, new RequestStart(vm, task with { Kind = OperationKind.Migration }));
             if (begun.Acts) return begun with { Rule = "operation", Events = begun.Events.RemoveAll(e => e is VmStartGranted) };
@@ -90,7 +90,7 @@ internal static class MigrationRules
         var isSourceDone = isHandedOver || !operation.Involves(s, operation.Host);
         if (!isTargetLost || !isSourceDone) return null;
         var end = MigrationEnd.Record(s, vm, $"{vm}: a host was lost during {operation}: all hosts search");
-        return end with { Events = [.. end.Events, .. OutsideRules.AfterLoss(s, found, operation)] };
+        return end with { Events = [.. end.Events, .. OutsideRules.AfterLoss(found, operation)] };
     }
 
     /// <summary>The owner's process has sent its guest away, and the task that would end it is gone.</summary>

@@ -33,10 +33,7 @@ internal static class LeftHosts
     public static LeaveCause? Why(ClusterState s, VmName vm, MemberName host) =>
         s.Vm(vm).Left.GetValueOrDefault(host) is { } left && left.Incarnation == s.Host(host).Joined ? left.Cause : null;
 
-    /// <summary>What records that the VM leaves this host; nothing beside an older member.</summary>
-    public static Event[] Note(ClusterState s, VmName vm, MemberName host, LeaveCause cause)
-    {
-        var left = new VmLeftHost(vm, host, cause);
-        return Why(s, vm, host) != cause && s.Config.Vms.ContainsKey(vm) && s.AllRead(left) ? [left] : [];
-    }
+    /// <summary>What records that the VM leaves this host.</summary>
+    public static Event[] Note(ClusterState s, VmName vm, MemberName host, LeaveCause cause) =>
+        Why(s, vm, host) != cause && s.Config.Vms.ContainsKey(vm) ? [new VmLeftHost(vm, host, cause)] : [];
 }

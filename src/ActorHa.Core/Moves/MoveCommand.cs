@@ -74,6 +74,6 @@ internal static class MoveCommand
     {
         if (c.Mode == MoveMode.Offline) return null;
         if (s.OperationOf(vm) is { } open) return c.Force ? $"it is busy with {open}" : null;
-        return s.Vm(vm).Active ? MoveRules.WhyNeverLive(s) : "it is not running";
+        return s.Vm(vm).Active ? null : "it is not running";
     }
 }

@@ -12,17 +12,14 @@ internal static class MoveRules
     /// <summary>A move that has not begun fails after this, unless it waits for a task, which may take hours.</summary>
     private static readonly TimeSpan WaitsAtMost = TimeSpan.FromMinutes(1);
 
-    /// <summary>The events that order a move. Beside an older member it is offline.</summary>
+    /// <summary>The events that order a move.</summary>
     public static Event[] Order(ClusterState s, VmName vm, MemberName target, MoveMode mode, string person, bool isForced = false)
     {
         var ordered = new VmMoveOrdered(vm, target, person);
         var needsPlan = mode != MoveMode.Offline || s.Config.Vms[vm].HasOtherStarters || s.Vm(vm).Unsettled is not null;
         var planned = new VmMovePlanned(vm, mode, person) { IsForced = isForced };
-        return needsPlan && OperationRecords.CanRecord(s) ? [ordered, planned] : [ordered];
+        return needsPlan ? [ordered, planned] : [ordered];
     }
-
-    /// <summary>Why no VM can be moved live in this cluster; null if one can.</summary>
-    public static string? WhyNeverLive(ClusterState s) => Readers.WhyNot(s, Feature.LiveMigration);
 
     /// <summary>For the sentence of a command: "; web will be restarted: it is a container". Empty if all could move live.</summary>
     public static string RestartNote(ClusterState s, IEnumerable<VmName> vms) => string.Concat(
@@ -49,8 +46,7 @@ internal static class MoveRules
         }
         if (state.MoveTo is null) return Decision.Already($"{c.Vm} is not being moved");
         if (s.PhaseOf(c.Vm) != VmPhase.Active) return Decision.Refused($"it is too late: {c.Vm} has already been shut down for its move");
-        Event dropped = OperationRecords.CanRecord(s) ? new VmMoveFailed(c.Vm, reason) : new VmMoveDropped(c.Vm, reason);
-        return Decision.Record("vm move cancel", because, dropped);
+        return Decision.Record("vm move cancel", because, new VmMoveFailed(c.Vm, reason));
     }
 
     /// <summary>The source begins a live move when its hypervisor has said that it can be live.</summary>
@@ -87,7 +83,7 @@ internal static class MoveRules
             return Fail(s, vm, why, isImpossible ? "cannot be moved live" : "was not moved");
         var (target, ask) = (state.MoveTo!.Value, new VmMoveNeedsRestart(vm, why));
         // A host that is being shut down stops the guest anyway.
-        if (!state.IsMovingLive || s.IsGoingDown(state.LastHost!.Value) || !s.AllRead(ask)) return Restart(s, vm, why);
+        if (!state.IsMovingLive || s.IsGoingDown(state.LastHost!.Value)) return Restart(s, vm, why);
         if (LeftHosts.Why(s, vm, target) == LeaveCause.StartFailed)
             return Fail(s, vm, $"{why}, and its last start there has failed (actorha vm move --offline {vm} tries it all the same)");
         return Decision.Record("move-check", $"{vm} cannot be moved live, so {target} checks whether it could start it: {why}", ask);

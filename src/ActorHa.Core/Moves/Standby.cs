@@ -60,8 +60,6 @@ internal static class StandbyRules
                 Decision.Record("standby on", $"{c.Operator} has {c.Host} emptied without waiting for its hypervisor's tasks", forced),
             (true, not null) => Decision.Already($"{c.Host} is in standby already, set by {set}"),
             (false, null) => Decision.Already($"{c.Host} is not in standby"),
-            (true, _) when !s.AllRead(mode) =>
-                Decision.Refused("beside a member before 0.6.0, a standby may restart guests") with { NeedsRestart = true },
             (true, _) =>
                 Decision.Record(
                     "standby on",
@@ -153,7 +151,7 @@ internal static class StandbyRules
         .Select(each => LeftHosts.Why(s, each, host) switch
         {
             LeaveCause.GuestFailed => $"the guest of {each} has failed on {host}",
-            LeaveCause.StartFailed when !v.CanMigrate || !OperationRecords.CanRecord(s) => $"{each} could not be started on {host}",
+            LeaveCause.StartFailed when !v.CanMigrate => $"{each} could not be started on {host}",
             _ => null,
         })
         .FirstOrDefault(why => why is not null);

@@ -31,8 +31,7 @@ public static class GiveBackRules
                 return Decision.Record("give-back", $"{vm} is defined in the hypervisor of {v.Self} again", new VmDefinedAgain(vm, v.Self));
             if (told.Origin is not { } origin || !s.Config.Vms.ContainsKey(vm)) continue;
             if (s.Vm(vm).Origin is { } known && (known.Autostart || !origin.Autostart)) continue;
-            var news = new VmOriginFound(vm, origin);
-            if (s.AllRead(news) && (found ??= []).Count < MaxPerEntry) found.Add(news);
+            if ((found ??= []).Count < MaxPerEntry) found.Add(new(vm, origin));
         }
         if (found is null) return null;
         var names = found.Select(e => e.Origin.Autostart ? $"{e.Vm} (with autostart)" : $"{e.Vm}");
@@ -67,9 +66,7 @@ public static class GiveBackRules
             var losesHost = given is { Definition: not null } && !c.Config.Hosts.ContainsKey(given.Host);
             if (!isReleased && !isRemoved && !losesHost) continue;
             if ((losesHost ? null : given?.Host) is not { } host) host = Keeper(s, v, vm, c.Config);
-            var back = new VmGivenBack(vm, host) { IsReleased = isReleased, RestoresAutostart = isReleased };
-            // A release has no older form: the command is refused instead.
-            if (c.Release.Contains(vm) || s.AllRead(back)) yield return back;
+            yield return new VmGivenBack(vm, host) { IsReleased = isReleased, RestoresAutostart = isReleased };
         }
         foreach (var released in c.Release.Distinct().GroupBy(vm => RunsOn(s, vm)))
             if (released.Key is { } host && Unmanaged(s, v, host, released) is { Changed.IsEmpty: false } listed) yield return listed;
@@ -77,8 +74,7 @@ public static class GiveBackRules
 
     /// <summary>What is recorded before protection ends.</summary>
     internal static IEnumerable<Event> All(ClusterState s, View v) => s.Config.Vms.Keys.Where(vm => NeedsAHost(s, vm))
-        .Select(vm => new VmGivenBack(vm, Keeper(s, v, vm, s.Config)) { RestoresAutostart = true })
-        .Where(back => s.AllRead(back));
+        .Select(vm => new VmGivenBack(vm, Keeper(s, v, vm, s.Config)) { RestoresAutostart = true });
 
     /// <summary>For an entry's explanation.</summary>
     internal static string Note(ClusterState s, VmName vm) =>
@@ -167,7 +163,7 @@ public static class GiveBackRules
             DiskIds = s.Vm(vm).Storage is null ? null : new(VmStorage.IdentitiesOf(s.Vm(vm)).Select(disk => disk.Id)),
         });
         var h = s.Host(host);
-        return new(host, h.Joined, [.. guests.Where(guest => !guest.Disks.IsEmpty).Select(guest => HostInventory.Recordable(s, guest))], [])
+        return new(host, h.Joined, [.. guests.Where(guest => !guest.Disks.IsEmpty)], [])
         {
             Processes = h.Inventory is { } known && known.Incarnation == h.Joined ? known.Processes : [],
         };

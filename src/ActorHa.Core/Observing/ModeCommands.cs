@@ -5,7 +5,7 @@ namespace ActorHa.Core;
 /// <param name="Operator">The operator's name.</param>
 public sealed record Protect(int? Voters, string Operator) : Command(Operator)
 {
-    /// <summary>See <see cref="ProtectionBegan.InstallsHooks"/>. It has no effect beside a member older than 0.4.0.</summary>
+    /// <summary>See <see cref="ProtectionBegan.InstallsHooks"/>.</summary>
     public bool InstallsHooks { get; init; }
 }
 
@@ -47,9 +47,6 @@ public static class ModeCommands
         || s.Vm(vm).StartsWithProtection
         || (!s.Config.Vms[vm].HasOtherStarters && s.Vm(vm).Wanted);
 
-    /// <summary>Whether <c>actorha protect</c> can record that the hosts are to install their hooks.</summary>
-    public static bool WouldInstallHooks(ClusterState s) => s.AllHave(Feature.HookInstallation);
-
     /// <summary>The answer in observe mode; null for a command that is decided as in a protected cluster.</summary>
     internal static Decision? WhileObserving(View v, Command command) => command switch
     {
@@ -67,7 +64,7 @@ public static class ModeCommands
     {
         if (!s.IsObserving) return Decision.Already("the cluster is not in observe mode");
         if (Obstacles(s, v, c.Voters).ToList() is { Count: > 0 } obstacles) return Decision.Refused(string.Join("; ", obstacles));
-        var began = new ProtectionBegan(c.Operator) { InstallsHooks = c.InstallsHooks && WouldInstallHooks(s) };
+        var began = new ProtectionBegan(c.Operator) { InstallsHooks = c.InstallsHooks };
         return Decision.Record("protect", $"{c.Operator} ends observe mode: running VMs are adopted without a restart", began);
     }
 

@@ -25,7 +25,6 @@ internal static class ObserveRules
         {
             Busy = [.. s.Config.Vms.Keys.Where(vm => IsBusy(v, vm))],
         };
-        if (!observed.Busy.IsEmpty && !s.AllRead(observed)) observed = observed with { Busy = [] };
         var isKnown = known.ConfigNumber == s.ConfigNumber && known.Running.SetEquals(running) && known.UnderOtherHa.SequenceEqual(underHa);
         if (isKnown && known.Busy.SetEquals(observed.Busy)) return null;
         var names = running.IsEmpty ? "none of the VMs" : string.Join(", ", running);

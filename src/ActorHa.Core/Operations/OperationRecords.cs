@@ -3,9 +3,6 @@ namespace ActorHa.Core;
 /// <summary>What the rules and commands that deal with operations share.</summary>
 internal static class OperationRecords
 {
-    /// <summary>Members of earlier versions cannot read operations.</summary>
-    public static bool CanRecord(ClusterState s) => s.AllHave(Feature.Operations);
-
     /// <summary>The event that opens an operation on this host.</summary>
     public static VmOperationBegan Began(ClusterState s, View v, VmName vm, HypervisorTask task) =>
         new(vm, v.Self, s.Host(v.Self).Joined, task);

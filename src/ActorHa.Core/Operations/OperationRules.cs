@@ -17,9 +17,7 @@ internal static class OperationRules
             // Our own start or stop is under way, and waits for the task by itself.
             if (state.Phase is VmPhase.Starting or VmPhase.Stopping) continue;
             if (s.OperationOf(vm) is { } open && !IsFollowedBy(open, task, own)) continue;
-            if (OperationRecords.CanRecord(s))
-                return Decision.Record("operation", $"{vm} on {v.Self}: {task} has begun", OperationRecords.Began(s, v, vm, task))
-                    .On(task.Id);
+            return Decision.Record("operation", $"{vm} on {v.Self}: {task} has begun", OperationRecords.Began(s, v, vm, task)).On(task.Id);
         }
         return null;
     }
@@ -50,7 +48,7 @@ internal static class OperationRules
         {
             if (!told.WasDefinedHere || s.PhaseOf(vm) != VmPhase.Stopped) continue;
             if (state.SavedOn is not null || state.LastHost == v.Self) continue;
-            if (config.MayRunOn(v.Self) && OperationRecords.CanRecord(s))
+            if (config.MayRunOn(v.Self))
                 return Decision.Record("relocate", $"{vm} was migrated offline to {v.Self}", new VmRelocated(vm, v.Self));
         }
         return null;
@@ -78,7 +76,6 @@ internal static class OperationRules
         var isUnwatched = seen.Condition == VmCondition.Absent;
         var by = seen.EndedBy ?? (isUnwatched ? open?.Task : null);
         if (by is null && open is null) return GuestPoweredOff(s, v, own, config);
-        if (!OperationRecords.CanRecord(s)) return null;
         var search = isUnwatched || (by is null && seen.MayHaveMoved) ? Searches.Begin(s, v, vm) : [];
         if (by is null) return Decision.Record("exit", $"{vm} has ended on {v.Self} during {open} ({seen.Detail})", [exited, .. search]);
         // In maintenance nobody follows an operation.
@@ -108,7 +105,7 @@ internal static class OperationRules
     private static Decision? GuestPoweredOff(ClusterState s, View v, in SeenVm own, VmConfig config)
     {
         var (vm, state, seen, _) = own;
-        if (seen.Condition != VmCondition.GuestShutdown || seen.MayHaveMoved || !OperationRecords.CanRecord(s)) return null;
+        if (seen.Condition != VmCondition.GuestShutdown || seen.MayHaveMoved) return null;
         var what = $"the guest of {vm} has powered itself off on {v.Self}";
         if (config.OnGuestShutdown == GuestShutdownPolicy.Restart || s.IsGoingDown(v.Self))
             return Decision.Record("exit", what, new VmExited(vm, state.Epoch, ByGuest: true));

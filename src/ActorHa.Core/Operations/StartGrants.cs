@@ -21,8 +21,6 @@ internal static class StartGrants
     /// <summary>The entry that grants it, or the reason against it.</summary>
     public static Decision Decide(ClusterState s, View v, RequestStart c)
     {
-        if (!OperationRecords.CanRecord(s) && s.Maintenance is null)
-            return Decision.Refused($"not all members run version 0.3.0 yet: use actorha vm start or move for {c.Vm}");
         var isRestart = IsRestartOnSource(s, v, c);
         if (isRestart && s.Vm(c.Vm).Active) return Later($"the end of {c.Vm} on {v.Self} is not recorded yet");
         if (isRestart) c = c with { Task = c.Task with { Kind = OperationKind.Reboot } };

@@ -3,14 +3,8 @@ namespace ActorHa.Core;
 /// <summary>With more than two hosts, a VM without a list of hosts goes to the one with the most free memory.</summary>
 internal static class Spreading
 {
-    /// <summary>
-    /// Whether this VM is placed by free memory. Each host takes only what its own placement gives it, so all must place alike: an
-    /// older host would leave a VM to the first host by name, which would leave it to the older one.
-    /// </summary>
-    public static bool Applies(ClusterState s, VmConfig vm) =>
-        vm is { Hosts.IsEmpty: true, Failover: true }
-        && s.Config.Hosts.Count > 2
-        && !s.Config.Hosts.Keys.Any(host => s.Lacks(host, Feature.Spreading));
+    /// <summary>Whether this VM is placed by free memory.</summary>
+    public static bool Applies(ClusterState s, VmConfig vm) => vm is { Hosts.IsEmpty: true, Failover: true } && s.Config.Hosts.Count > 2;
 
     /// <summary>These hosts, the best one for the VM first. Equal ones keep their order.</summary>
     public static IEnumerable<MemberName> Rank(ClusterState s, VmConfig vm, IEnumerable<MemberName> hosts, Func<MemberName, long> free) =>

@@ -33,13 +33,7 @@ public static class LastHost
     public static string? WhyNot(ClusterState s, View v)
     {
         if (!s.Config.Hosts.ContainsKey(v.Self)) return $"{v.Self} is not a host of the cluster, so it cannot run the guests";
-
-        // An older member would not stop when it returns.
-        var events = Events(s, v, "");
-        if (Readers.WhyNot(s, events.SelectMany(SchemaAdditions.In), s.Agents.ContainsKey) is not null)
-            return "not all members have had version 0.5.0: "
-                + $"run actorha member remove {v.Self} --force --others-are-off, and start the guests with their hypervisor";
-        return Signatures.WhyNot(s, v, events);
+        return Signatures.WhyNot(s, v, Events(s, v, ""));
     }
 
     /// <summary>The first entry of the recovered journal.</summary>
@@ -74,8 +68,6 @@ public static class LastHost
     private static Event[] WithoutWaits(ClusterState s, View v, Event[] events, bool areWitnessesOff)
     {
         var recovered = (ClusterRecovered)events[^1] with { Boot = v.Boot };
-        // A lost machine is to join again with the version that it has.
-        if (!s.AllRead(recovered)) return events;
         var areSendersOff = areWitnessesOff || FencingWitnesses(s, v.Self).Count == 0;
         var expired = areSendersOff ? s.Config.Hosts.Keys.Select(host => new PowerOffsExpired(host)) : [];
         return [.. events[..^1], .. expired, recovered];

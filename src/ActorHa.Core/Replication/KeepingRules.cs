@@ -34,7 +34,6 @@ internal static class KeepingRules
         if (ReplicaReports.FactsSince(v, vm, r.Changed)?.Home != r.Source) return null;
 
         var renaming = new ReplicationStep(Keep) { Copy = name };
-        if (!s.AllHave(Feature.CopiesAside)) return renaming;
         // The source's first report names the snapshot with which it has gone on.
         if (r.ReportOf(s, r.Source) is not { } source) return null;
         // Without a failover, as when this host was lost during a takeover, that is the source's newest one.
@@ -61,8 +60,7 @@ internal static class KeepingRules
     public static Event[] Bound(ClusterState s, VmReplication r, VmSourceChanged takeover)
     {
         var isWithinBound = takeover.Loss <= s.Config.Vms.GetValueOrDefault(takeover.Vm)?.MaxDataLoss;
-        var bounded = new UnsentWritesBounded(takeover.Vm, r.Source, KeptCopy.NameAt(takeover.At));
-        return isWithinBound && s.AllRead(bounded) ? [bounded] : [];
+        return isWithinBound ? [new UnsentWritesBounded(takeover.Vm, r.Source, KeptCopy.NameAt(takeover.At))] : [];
     }
 
     /// <summary>

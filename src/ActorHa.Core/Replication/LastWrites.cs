@@ -9,7 +9,7 @@ public sealed record SourceStop(Incarnation Incarnation, DateTimeOffset At)
     public long Index { get; init; }
 }
 
-/// <summary>See <see cref="VmReplication.Stopped"/>. Only members of 0.6.0 record a stop.</summary>
+/// <summary>See <see cref="VmReplication.Stopped"/>. Only a journal of 0.6.0 has a stop.</summary>
 [Since("0.6.0")]
 public sealed record VmWritesStopped(VmName Vm, SourceStop? Stop) : Event
 {
@@ -57,12 +57,6 @@ internal static class LastWrites
         var isTooLate = recorded > learned + ClockTolerance;
         return isTooEarly || isTooLate ? learned : recorded;
     }
-
-    /// <summary>A member of 0.6.0 relies on the stop that it has recorded, also if it was away while the VM ran again.</summary>
-    public static Decision? EndRecordedStop(ClusterState s, VmName vm, VmReplication r) =>
-        r.Stopped is not null && Presence.Of(s, vm, r.Source).IsThere != false
-            ? Decision.Record("replica", $"{vm} may write on {r.Source} again", new VmWritesStopped(vm, null))
-            : null;
 
     /// <summary>The latest time of day that can be so long ago.</summary>
     private static DateTimeOffset TimeOfDayBefore(View v, TimeSpan ago) => v.Wall - (ago * (1 - WatchdogTiming.Drift));

@@ -19,14 +19,11 @@ internal static class ReplicaCommands
         if (r.LacksDiskOn(s, host)) return Decision.Refused(ZfsReplicaHosts.WhyNoChoice(vm, r, host));
         if (WhyBusy(s, vm, r, host) is { } busy) return Decision.Refused($"{busy}: wait until that is over");
 
-        var chosen = new ReplicaChosen(vm) { Host = host };
-        if (!s.AllRead(chosen)) return DecideBesideOlderMembers(s, v, c, r);
-
         // A move brings a plain replica up to date. A copy with writes of its own can only be used as it is.
         var mayDiffer = host == r.Source || r.On(host).Outdated is not null || r.Chosen is not null || s.Vm(vm).IsReplicaUnknown;
         var isSourceOff = r.EndIn(s)?.At is not null;
         if (!isSourceOff && !(mayDiffer && ReplicaSources.IsUp(s, v, r.Source))) return NotProvenOff(r);
-        return Accept(c, r, [chosen, .. KeepingRules.Unbound(v, vm, r, host)]);
+        return Accept(c, r, [new ReplicaChosen(vm) { Host = host }, .. KeepingRules.Unbound(v, vm, r, host)]);
     }
 
     /// <summary>Decides <c>actorha replica discard</c>.</summary>
@@ -45,24 +42,7 @@ internal static class ReplicaCommands
             new KeptCopyGivenUp(c.Vm, host, c.Copy, c.Operator));
 
         // Writes for which there is no room are still on the outdated disks.
-        bool Has(HostReplica on) => on.Kept.Any(kept => kept.Name == c.Copy) || (on.Outdated == c.Copy && s.AllHave(Feature.CopiesAside));
-    }
-
-    /// <summary>Members before 0.7.0 know a choice only of the host with the configuration, or while the source is off.</summary>
-    private static Decision DecideBesideOlderMembers(ClusterState s, View v, UseCopy c, VmReplication r)
-    {
-        var (vm, host) = (c.Vm, c.Host);
-
-        // An operator, or that host's old files, have put the configuration on a host with an outdated copy.
-        if (s.Vm(vm).Home is { } home && r.On(home).Outdated is not null)
-        {
-            if (home != host) return Decision.Refused($"the configuration of {vm} is on {home}: first move that file back to {r.Source}");
-            if (ReplicaReports.FactsSince(v, vm, r.Changed)?.Home == host)
-                return Accept(c, r, ReplicaSources.Changed(s, v, vm, host, null));
-        }
-
-        if (r.EndIn(s) is not { At: not null } end) return NotProvenOff(r);
-        return Accept(c, r, new VmSourceEnded(vm, end with { AcceptedOn = host }));
+        bool Has(HostReplica on) => on.Kept.Any(kept => kept.Name == c.Copy) || on.Outdated == c.Copy;
     }
 
     private static Decision Accept(UseCopy c, VmReplication r, params Event[] choice)

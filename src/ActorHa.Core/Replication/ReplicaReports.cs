@@ -30,7 +30,6 @@ internal static class ReplicaReports
         if (r is null || r.Since < s.Restored)
             return facts is { HasLocalDisks: true, Home: { } home } ? UnsentWritesRules.Begin(s, v, vm, facts, home) : null;
         return ReplicaSources.Resumed(s, v, vm, r, facts)
-            ?? LastWrites.EndRecordedStop(s, vm, r)
             ?? ReplicaSources.ChoiceOverruled(s, vm, r)
             ?? ReplicaSources.Moved(s, v, vm, r, facts)
             ?? ReplicaSources.Ended(s, v, vm, r)
@@ -61,7 +60,7 @@ internal static class ReplicaReports
         if (facts?.Home is not { } home || home == host) return null;
         // A host that is down may have moved the configuration in its own files, and those may win when it returns.
         var outdated = new VmCopyOutdated(vm, host, r.On(host).Outdated ?? KeptCopy.NameAt(v.Wall), []);
-        Event[] doubt = !ReplicaSources.IsUp(s, v, host) && s.AllRead(outdated) ? [outdated] : [];
+        Event[] doubt = !ReplicaSources.IsUp(s, v, host) ? [outdated] : [];
         return Decision.Record("replica", $"{r.Source} still has the current data of {vm}", [new VmTakeoverDropped(vm), .. doubt]);
     }
 
@@ -70,10 +69,11 @@ internal static class ReplicaReports
         if (facts is not { HasLocalDisks: true } || (facts.Home ?? r.Source) != r.Source || r.StepOf(s, v.Self) is not null) return null;
         var (self, end) = (v.Self, r.EndIn(s));
         var (use, problem) = self == r.Source ? (ReplicaUse.None, Problem(s, r, facts)) : Judge(s, v, s.Config.Vms[vm], r, facts);
-        var report = new ReplicaReport(s.Host(self).Joined, use, problem, r.CurrentOn(self, facts.Snapshot));
-        var exact = report with { Former = r.FormerOn(self, facts.Snapshot) };
-        if (exact.Former is not null && s.AllHave(Feature.FormerSnapshots)) report = exact;
-        if (facts.LacksDisk && s.AllHave(Feature.CopiesAside)) report = report with { LacksDisk = true };
+        var report = new ReplicaReport(s.Host(self).Joined, use, problem, r.CurrentOn(self, facts.Snapshot))
+        {
+            Former = r.FormerOn(self, facts.Snapshot),
+            LacksDisk = facts.LacksDisk,
+        };
         var (known, hasSameCopies) = (r.ReportOf(s, self), Names(facts.Kept) == Names(r.On(self).Kept));
         // Once the source is lost, the snapshot decides between hosts, and says what an operator would give up.
         var isKnown = end?.At is null

@@ -130,6 +130,6 @@ internal static class ReplicaSources
         var heard = v.Peer(r.Source).LivedAt;
         var silence = new SourceSilence(v.Wall - (v.Now - (heard ?? v.Started)), WasHeard: heard is not null);
         var ended = new VmSourceEnded(vm, end with { Silence = silence });
-        return Decision.Record("replica", $"{vm} writes no more on {r.Source}", s.AllRead(ended) ? ended : new VmSourceEnded(vm, end));
+        return Decision.Record("replica", $"{vm} writes no more on {r.Source}", ended);
     }
 }

@@ -105,10 +105,9 @@ internal static class ReplicationRules
         if (r.Takeover is not null || ReplicaReports.FactsSince(v, vm, r.Changed) is not { Home: { } home } facts) return null;
         if (r.On(home).Outdated is null) return null;
 
-        var isHomeIdle = IsIdle(s, v, vm, r, home) && s.AllHave(Feature.TakeoverFromRunningHost);
+        var isHomeIdle = IsIdle(s, v, vm, r, home);
         if (s.Host(home).IsLiving && !isHomeIdle) return null;
-        // An older member would take this step for a takeover of a replica.
-        if (!NeedsItsData(Purpose.GetData, s, v, vm, v.Self) || !s.AllHave(Feature.SourceTakesItsVmBack)) return null;
+        if (!NeedsItsData(Purpose.GetData, s, v, vm, v.Self)) return null;
         var enabled = facts.Jobs.Where(job => job.IsEnabled).Select(job => job.Id);
         return new(TakeOver) { Peer = home, IsPeerRunning = isHomeIdle, RollsBackFrom = DateTimeOffset.MaxValue, Jobs = [.. enabled] };
     }

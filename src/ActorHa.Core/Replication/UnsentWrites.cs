@@ -58,10 +58,8 @@ internal static class UnsentWritesRules
             if (!ReplicaSources.IsUp(s, v, r.Source)) copies = copies.SetItem(r.Source, KeptCopy.NameAt(v.Wall));
             if (copies.IsEmpty) continue;
             note += $"; {string.Join(" and ", copies.Keys)} may have unsent writes of {vm}, which a job or a migration would destroy";
-            var noted = new UnsentWritesNoted(new(s.Config.Vms[vm].Driver, s.Config.Vms[vm].Definition, copies));
-            var withSource = new UnsentWritesNoted(noted.Guest with { Source = r.Source });
-            if (s.AllRead(withSource)) noted = withSource;
-            if (s.AllRead(noted)) events.AddRange(noted, new VmReplicationEnded(vm));
+            var noted = new UnsentWritesNoted(new(s.Config.Vms[vm].Driver, s.Config.Vms[vm].Definition, copies) { Source = r.Source });
+            events.AddRange(noted, new VmReplicationEnded(vm));
         }
         return (events, note);
     }
@@ -85,7 +83,7 @@ internal static class UnsentWritesRules
         var notSentTo = facts.Jobs.Where(job => !job.IsEnabled && job.Target != source).Select(job => job.Target);
         var suspects = outdated.Select(copy => copy.Host).Union(notSentTo).ToList();
         var isDoubtful = restored is not null || suspects.Count > 0;
-        List<Event> events = [new VmReplicationBegan(vm, source, isDoubtful ? v.Wall : null), .. outdated.Where(e => s.AllRead(e))];
+        List<Event> events = [new VmReplicationBegan(vm, source, isDoubtful ? v.Wall : null), .. outdated];
         if (noted is not null) events.Add(new UnsentWritesNoted(noted with { Copies = noted.Copies.Clear() }));
         var warning = suspects.Count == 0 ? "" : $"; {string.Join(" and ", suspects)} may have unsent writes";
         return Decision.Record("replica", $"{source} has the current data of {vm}{warning}", events);
@@ -111,7 +109,6 @@ internal static class UnsentWritesRules
             // A host that is lost in a takeover becomes outdated without a failover, after runs that were in order.
             if (!KeptCopy.IsBefore(copy, job.LastRun!.Value)) continue;
             var overwritten = new VmCopyOutdated(vm, job.Target, null, []);
-            if (!s.AllRead(overwritten)) return null;
             return Decision.Record("replica", $"the job {job.Id} has overwritten the unsent writes of {vm} on {job.Target}", overwritten);
         }
         return null;

@@ -32,7 +32,7 @@ public sealed record VmReplication(MemberName Source, long Since)
     [Since("0.5.0")]
     public CompleteReplica? Complete { get; init; }
 
-    /// <summary>What members of 0.6.0 record of a stopped VM. Later versions ignore it, since its disks can change.</summary>
+    /// <summary>What a journal of 0.6.0 has of a stopped VM. No rule relies on it, since the VM's disks can change.</summary>
     [Since("0.6.0")]
     public SourceStop? Stopped { get; init; }
 
@@ -41,7 +41,7 @@ public sealed record VmReplication(MemberName Source, long Since)
     public MemberName? Chosen { get; init; }
 
     /// <summary>
-    /// The host that is to become the source, whatever its copy lacks; null = none. A choice that was made beside a member of 0.6.0
+    /// The host that is to become the source, whatever its copy lacks; null = none. A choice that was recorded before 0.7.0
     /// lasts only until the source's next boot.
     /// </summary>
     public MemberName? ChosenIn(ClusterState s) => Chosen is { } host && s.Config.Hosts.ContainsKey(host) ? host : EndIn(s)?.AcceptedOn;
@@ -94,7 +94,7 @@ public sealed record SourceEnd(Incarnation Incarnation, bool IsOrderly, DateTime
     /// <summary>The entry that recorded it.</summary>
     public long Index { get; init; }
 
-    /// <summary>The host on whose copy an operator has accepted any loss, beside a member before 0.7.0.</summary>
+    /// <summary>The host on whose copy an operator has accepted any loss, as it was recorded before 0.7.0.</summary>
     public MemberName? AcceptedOn { get; init; }
 
     /// <summary>Since when it was silent before its proof; null = that is not recorded.</summary>

@@ -35,7 +35,7 @@ public sealed record CopyReport(
         var others = isLastWriter
             ? used.Replaced(s, vm, facts)
             : used.Identities.Where(disk => DiskIds.Compare(disk, facts) is DiskMatch.Recreated or DiskMatch.Other);
-        var doubts = VmStorage.Recordable(s, [.. facts.Doubts, .. OnOtherShares(used, host, facts)])
+        var doubts = facts.Doubts.Concat(OnOtherShares(used, host, facts))
             .Where(here => !isLastWriter && used.Doubts.All(there => there.Name != here.Name));
         var stale = from copy in facts.Replicas where !copy.IsUpToDate select new StaleReplica(copy.Resource, copy.IsUsable, copy.Detail);
         return report with { OtherThan = new(others.Select(disk => disk.Id)), Doubts = [.. doubts], Replicas = [.. stale] };

@@ -101,7 +101,7 @@ public static class DiskClaims
             [.. facts.Replicas.Select(copy => new ReplicaRecorded(copy.Resource, self, DrbdCopies.PeerOf(s, copy, facts.AsOf)))];
         var storage = VmStorage.Of(s, vm, self, facts);
         if (!VmStorage.AreAlike(storage, s.Vm(vm).Storage)) events.Add(new VmStorageRecorded(vm, storage));
-        if (events.Count == 0 || !s.AllRead(events[0])) return Decision.Already($"{self} has the disks of {vm}");
+        if (events.Count == 0) return Decision.Already($"{self} has the disks of {vm}");
         var replicas = events.OfType<ReplicaRecorded>().Select(replica => $"; {replica.Sentence}");
         return Decision.Record("claim", $"{self} has the disks of {vm}{string.Concat(replicas)}", events);
     }
@@ -122,8 +122,7 @@ public static class DiskClaims
     {
         if (DrbdCopies.WhyNotUse(s, v.Self, c.Copy) is { } why) return Decision.Refused(why);
         var outdated = new ReplicaRecorded(c.Copy.Resource, v.Self, PeerCopy.Outdated);
-        // Beside an older member nothing can be recorded, and without a record no copy is promoted.
-        return s.AllRead(outdated) ? Decision.Record("fence-peer", outdated.Sentence, outdated) : Decision.Already(outdated.Sentence);
+        return Decision.Record("fence-peer", outdated.Sentence, outdated);
     }
 
     internal static Decision Decide(ClusterState s, View v, UseCopy c)
@@ -140,10 +139,9 @@ public static class DiskClaims
             return Decision.Refused($"{vm} cannot start on {host}: it runs only on {string.Join(" or ", listed)}");
 
         var storage = s.Vm(vm).Storage ?? new(host, [], DiskSet.Empty);
-        var isAccepted = s.AllHave(Feature.AcceptedDisks);
         List<Event> events =
         [
-            new VmStorageRecorded(vm, storage with { Host = host, IsAccepted = isAccepted }),
+            new VmStorageRecorded(vm, storage with { Host = host, IsAccepted = true }),
             .. storage.Replicas.Names.Select(resource => new ReplicaRecorded(resource, host, PeerCopy.Outdated)),
         ];
         if (s is { IsObserving: false, Maintenance: null }) events.Add(new VmWanted(vm, true, c.Operator));

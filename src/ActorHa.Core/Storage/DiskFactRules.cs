@@ -24,9 +24,9 @@ internal static class DiskFactRules
         var news = v.UnmanagedReplicas.Replicas.IsEmpty ? [] : ReplicaNews(s, v.Self, v.UnmanagedReplicas, hasGuest: false);
         if (!ReferenceEquals(s.Derived.RecordedFacts, v.Storage))
             news = news.Concat(v.Storage.Where(vm => s.Config.Vms.ContainsKey(vm.Key)).SelectMany(vm => News(s, v, vm.Key, vm.Value)));
-        var readable = news.Where(one => s.AllRead(one.Event)).DistinctBy(one => one.Sentence).Take(MaxPerEntry).ToList();
-        if (readable.Count > 0)
-            return Decision.Record("storage", string.Join("; ", readable.Select(one => one.Sentence)), readable.Select(one => one.Event));
+        var next = news.DistinctBy(one => one.Sentence).Take(MaxPerEntry).ToList();
+        if (next.Count > 0)
+            return Decision.Record("storage", string.Join("; ", next.Select(one => one.Sentence)), next.Select(one => one.Event));
         s.Derived.RecordedFacts = v.Storage;
         return null;
     }
@@ -46,7 +46,7 @@ internal static class DiskFactRules
         else foreach (var report in Report(s, self, vm, facts)) yield return report;
 
         if (!IsOfItsProcess(state, facts) || !s.Owns(self, vm) || !state.Active) yield break;
-        var clients = Evictions.Recordable(s, facts.Clients);
+        var clients = facts.Clients;
         var areRecorded = state.Clients is { } known ? known.Owner == state.Owner && known.Clients.SequenceEqual(clients) : clients.IsEmpty;
         if (!areRecorded) yield return ($"{vm} has {clients.Length} storage client(s) on {self}", new VmClientsRecorded(vm, clients));
     }

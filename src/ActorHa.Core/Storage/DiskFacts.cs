@@ -53,7 +53,7 @@ public sealed record DiskIdentity(string Name, string Id, bool IsExact)
 {
     /// <summary>
     /// A second ID of a file on NFS, which does not contain the server's address: the mount's server name, the path on the server, the
-    /// export's FSID and the file's inode. Null = the disk is not on NFS, one of these is unknown, or an older version has recorded it.
+    /// export's FSID and the file's inode. Null = the disk is not on NFS, one of these is unknown, or it was recorded before 0.7.0.
     /// </summary>
     [Since("0.7.0")]
     public string? NfsId { get; init; }

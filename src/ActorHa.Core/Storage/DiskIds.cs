@@ -44,10 +44,6 @@ public static class DiskIds
     internal static DiskSet Of(IEnumerable<DiskIdentity> disks) =>
         new(disks.SelectMany(disk => new[] { disk.Id, disk.NfsId }).OfType<string>());
 
-    /// <summary>These identities, without the IDs that a member cannot read yet.</summary>
-    internal static ImmutableArray<DiskIdentity> Recordable(ClusterState s, ImmutableArray<DiskIdentity> disks) =>
-        disks.All(disk => disk.NfsId is null) || s.AllHave(Feature.NfsIds) ? disks : [.. disks.Select(disk => disk with { NfsId = null })];
-
     /// <summary>What stays of an ID when its disk is deleted and created again; null = nothing.</summary>
     private static string? PlaceOf(string id)
     {

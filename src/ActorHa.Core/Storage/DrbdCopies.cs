@@ -69,7 +69,7 @@ public static class DrbdCopies
 
         // Between two Primaries that are in sync, the journal says which host has the guest.
         var isWritten = hasGuest && (!copy.IsInSync || UserElsewhere(s, host, copy.Resource) is null);
-        if (isWritten) return Written(s, host, copy.Resource, NewestData.OfReplica(s, host, copy), peer);
+        if (isWritten) return Written(host, copy.Resource, NewestData.OfReplica(s, host, copy), peer);
         // An operator has promoted it, or it was Primary before the journal knew of it.
         return !copy.IsPeerPrimary && WhyNotUse(s, host, copy) is null ? new(copy.Resource, host, peer) : null;
     }
@@ -88,16 +88,12 @@ public static class DrbdCopies
             PeerCopy.Unguarded => PeerCopy.Unguarded,
             _ => PeerCopy.Outdated,
         };
-        return Written(s, host, resource, NewestData.OfReplica(s, host, copy), peer);
+        return Written(host, resource, NewestData.OfReplica(s, host, copy), peer);
     }
 
-    /// <summary>A guest makes its copy the newest. Beside a member of 0.4.0 a divergence cannot be recorded, but its writer can.</summary>
-    private static ReplicaRecorded Written(ClusterState s, MemberName host, string resource, NewestData before, PeerCopy peer)
-    {
-        if (before.IsYes) return new(resource, host, peer);
-        var diverged = new ReplicaRecorded(resource, host, PeerCopy.Diverged);
-        return s.AllRead(diverged) ? diverged : diverged with { Peer = PeerCopy.Outdated };
-    }
+    /// <summary>A guest makes its copy the newest.</summary>
+    private static ReplicaRecorded Written(MemberName host, string resource, NewestData before, PeerCopy peer) =>
+        new(resource, host, before.IsYes ? peer : PeerCopy.Diverged);
 
     private static ReplicaRecorded? NewsOfTheWriter(ClusterState s, ReplicaState known, ReplicaCopy copy, PeerCopy peer)
     {
@@ -107,12 +103,11 @@ public static class DrbdCopies
         var mayWriteAlone = copy is { IsPrimary: true, IsUsable: true, IsSuspended: false } && known.Peer != PeerCopy.Newer;
         if (!hasLostItsDisk && !mayWriteAlone && !copy.IsInSync) return null;
 
-        var same = new ReplicaRecorded(copy.Resource, known.Writer, PeerCopy.Same);
         var isIdle = peer == PeerCopy.Current && !copy.IsPrimary && !copy.IsPeerPrimary
             && !UsersOf(s, copy.Resource).Any(vm => Presence.Hosts(s, vm).Any());
         if (hasLostItsDisk) peer = PeerCopy.Newer;
-        else if (isIdle && s.AllRead(same)) peer = PeerCopy.Same;
-        return peer == known.Peer ? null : same with { Peer = peer };
+        else if (isIdle) peer = PeerCopy.Same;
+        return peer == known.Peer ? null : new(copy.Resource, known.Writer, peer);
     }
 
     private static IEnumerable<VmName> UsersOf(ClusterState s, string resource) =>

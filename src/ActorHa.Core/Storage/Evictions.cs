@@ -61,11 +61,5 @@ public static class Evictions
         return new[] { vm.Delays.GetValueOrDefault(from), vm.Delays.GetValueOrDefault(to), unevicted }.MaxBy(delay => delay?.Length);
     }
 
-    /// <summary>The clients as all members can read them.</summary>
-    internal static ImmutableArray<StorageClient> Recordable(ClusterState s, ImmutableArray<StorageClient> clients) =>
-        clients.IsEmpty || s.AllHave(Feature.StorageLeases)
-            ? clients
-            : [.. clients.Select(client => client with { Lease = TimeSpan.Zero })];
-
     private static bool MayEvict(StorageClient client, bool isOff) => isOff || !client.IsOfAnyBoot;
 }

@@ -28,8 +28,7 @@ internal static class SameNamedDisks
         var missing = state.Storage is { Replicas.IsEmpty: false } ? [] : facts.Missing.Names;
         var all = exact.Concat(anonymous).Concat(missing.Select(name => new UnrecordedDisk(name, IsThere: false, Id: null)));
         var recorded = state.Storage?.Names() ?? DiskSet.Empty;
-        ImmutableArray<UnrecordedDisk> unrecorded = [.. all.Where(disk => !recorded.Has(disk.Name))];
-        return unrecorded.IsEmpty || s.AllHave(Feature.SameNamedDisks) ? unrecorded : [];
+        return [.. all.Where(disk => !recorded.Has(disk.Name))];
     }
 
     /// <summary>Why a VM may not start on the disks that this host has just found; null = no other host may have a newer one.</summary>

@@ -31,9 +31,8 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
     internal static VmStorage? Of(ClusterState s, VmName vm, MemberName host, DiskFacts facts, bool isInUse = true)
     {
         var before = facts.Missing.IsEmpty ? null : s.Vm(vm).Storage;
-        var identities = DiskIds.Recordable(s, facts.Identities)
-            .AddRange(before?.Identities.Where(disk => facts.Missing.Has(disk.Name)) ?? []);
-        var doubts = Recordable(s, facts.Doubts)
+        var identities = facts.Identities.AddRange(before?.Identities.Where(disk => facts.Missing.Has(disk.Name)) ?? []);
+        var doubts = facts.Doubts
             .RemoveAll(disk => facts.DoubtedByAll.Has(disk.Name))
             .AddRange(before?.Doubts.Where(disk => facts.Missing.Has(disk.Name)) ?? []);
         var wasAccepted = s.Vm(vm).Storage is { IsAccepted: true } accepted && accepted.Host == host;
@@ -48,10 +47,6 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
     internal static VmStorage? OrEmpty(ClusterState s, VmName vm) =>
         s.Vm(vm).Storage ?? (Trial.Of(s).Vm(vm).LastHost is { } last ? new(last, [], DiskSet.Empty) : null);
 
-    /// <summary>Beside a member of 0.4.0 no device can be declared shared, so a doubt would end its failover without a remedy.</summary>
-    internal static ImmutableArray<DiskDoubt> Recordable(ClusterState s, ImmutableArray<DiskDoubt> doubts) =>
-        doubts.IsEmpty || s.AllHave(Feature.CopyReports) ? doubts : [];
-
     /// <summary>Whether two records say the same of the disks.</summary>
     internal static bool AreAlike(VmStorage? a, VmStorage? b) => a is null || b is null
         ? a == b
@@ -60,13 +55,10 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
             && a.Doubts.SequenceEqual(b.Doubts)
             && a.IsAccepted == b.IsAccepted;
 
-    /// <summary>
-    /// The recorded disks under whose names <see cref="Host"/> itself now finds others. None count beside a member of 0.5.0, where no
-    /// operator could accept them.
-    /// </summary>
+    /// <summary>The recorded disks under whose names <see cref="Host"/> itself now finds others.</summary>
     internal IEnumerable<DiskIdentity> Replaced(ClusterState s, VmName vm, DiskFacts facts)
     {
-        return IsAccepted ? [] : Identities.Where(disk => IsReplaced(disk) && s.AllHave(Feature.AcceptedDisks));
+        return IsAccepted ? [] : Identities.Where(IsReplaced);
 
         bool IsReplaced(DiskIdentity disk) => DiskIds.Compare(disk, facts) switch
         {

@@ -59,13 +59,6 @@ public static class HypervisorQuorum
         return null;
     }
 
-    /// <summary>The running host that has lowered the vote, if any.</summary>
-    public static MemberName? LoweredBy(ClusterState s, View v) => s.Config.Hosts.Keys
-        .Where(host => host == v.Self || v.Peer(host).IsHeard)
-        .Where(host => KnownVote(s, v, host) == DeviceVote.Lowered)
-        .Select(host => (MemberName?)host)
-        .FirstOrDefault();
-
     /// <summary>A host records a lowered vote and its return. The last host also records what it has found since each fence.</summary>
     internal static Decision? Report(ClusterState s, View v, Refusals no)
     {
@@ -75,8 +68,7 @@ public static class HypervisorQuorum
         if (vote == recorded) return null;
         var isAwaited = MayLower(s, v.Self) && s.Hosts.Values.Any(host => host.SwitchedOff is not null);
         if (!isAwaited && vote != DeviceVote.Lowered && recorded != DeviceVote.Lowered) return null;
-        var changed = new DeviceVoteRecorded(v.Self, vote);
-        return s.AllRead(changed) ? Decision.Record("device-vote", Describe(v.Self, recorded, vote), changed) : null;
+        return Decision.Record("device-vote", Describe(v.Self, recorded, vote), new DeviceVoteRecorded(v.Self, vote));
     }
 
     // No news is no permission, because of this race:
@@ -96,7 +88,6 @@ public static class HypervisorQuorum
     /// <summary>A driver lowers the vote only when every other host is proven off.</summary>
     private static bool MayLower(ClusterState s, MemberName survivor) =>
         s.Config.Hosts.Keys.All(other => other == survivor || !s.Host(other).IsLiving)
-        && s.Has(survivor, Feature.LoweredVotes)
         && s.Config.Vms.Values.Any(vm => DriverCapabilities.Of(vm.Driver).HasOwnQuorum);
 
     private static DeviceVote? KnownVote(ClusterState s, View v, MemberName survivor) =>

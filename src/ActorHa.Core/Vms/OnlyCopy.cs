@@ -31,6 +31,6 @@ internal static class OnlyCopy
 
         var disks = seen.Disks is { } live ? v.DisksOf(vm, config with { Definition = live.Definition }) : null;
         var question = new Question(s, v, vm, v.Self) { Disks = disks };
-        return Searches.CanSearch(s) && Eligibility.Of(purpose, question) is null;
+        return Eligibility.Of(purpose, question) is null;
     }
 }

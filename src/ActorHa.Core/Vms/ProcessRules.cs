@@ -57,9 +57,7 @@ internal static class ProcessRules
         if (!wasActive && !HasOwnStartEnded(v, own)) return null;
         if (MigrationRules.IsHandOverDue(s, vm)) return null;
 
-        // Beside older members, maintenance ends without a search, so the missing process must be noticed then.
-        var isRecordedInMaintenance = wasActive && Searches.CanSearch(s);
-        if (isMaintenance && !isRecordedInMaintenance) return null;
+        if (isMaintenance && !wasActive) return null;
 
         if (seen.Blocked > 0) return ObserveBlocked(s, v, own, no);
         if (OperationRules.Exit(s, v, own) is { } exit) return exit;

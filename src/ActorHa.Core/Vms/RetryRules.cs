@@ -8,9 +8,6 @@ internal static class RetryRules
 {
     private static readonly TimeSpan First = TimeSpan.FromSeconds(15), Longest = TimeSpan.FromHours(1);
 
-    /// <summary>The pause while a member runs an earlier version, which cannot count the attempts.</summary>
-    private static readonly TimeSpan Uncounted = TimeSpan.FromMinutes(10);
-
     /// <summary>One host records that a VM that failed wherever there is room for it is to be tried again.</summary>
     public static Decision? TryAgain(ClusterState s, View v, Refusals no)
     {
@@ -27,11 +24,9 @@ internal static class RetryRules
             var others = HostCapacity.Allowed(s, vm).Where(h => usable.Contains(h) && !state.GaveUpOn.Contains(h));
             others = others.Where(h => new Affinity(s).Allows(vm, h));
             if (others.Any(h => HostCapacity.HasRoom(s, h, vm))) continue;
+            if (WhyNow(s, v, vm, state, usable) is not { } why) continue;
             var again = new VmTriedAgain(vm, state.Tries + 1);
-            var isCounted = s.AllRead(again);
-            if (WhyNow(s, v, vm, state, usable, isCounted) is not { } why) continue;
-            Event tried = isCounted ? again : new VmWanted(vm, true, "actorha");
-            return Decision.Record("try again", $"{vm} failed too often on {string.Join(", ", state.GaveUpOn)}: {why}", tried);
+            return Decision.Record("try again", $"{vm} failed too often on {string.Join(", ", state.GaveUpOn)}: {why}", again);
         }
         return null;
     }
@@ -44,12 +39,11 @@ internal static class RetryRules
     {
         var waits = new VmWaiting(vm, reason);
         if (s.Vm(vm) is { Waiting: null } or { GaveUpOn.IsEmpty: true }) return waits;
-        var still = waits with { Still = true };
-        return s.AllRead(still) ? still : waits;
+        return waits with { Still = true };
     }
 
     /// <summary>Why it is tried at this moment, by this host; null where it waits.</summary>
-    private static string? WhyNow(ClusterState s, View v, VmName vm, VmState state, HashSet<MemberName> usable, bool isCounted)
+    private static string? WhyNow(ClusterState s, View v, VmName vm, VmState state, HashSet<MemberName> usable)
     {
         var since = v.Learned.Of(state.Since, v.Now);
         if (usable.Contains(v.Self) && IsBack(v, vm, since)) return $"what was missing on {v.Self} is available again";
@@ -57,7 +51,7 @@ internal static class RetryRules
         // Otherwise the first usable host records it, and the others read the entry.
         if (usable.Count == 0 || usable.Min() != v.Self) return null;
         if (MendedBy(s, v, vm, state, since) is { } other) return $"{other}, which had failed there as well, runs again";
-        return v.Now - since < (isCounted ? Pause(state.Tries) : Uncounted) ? null : "it is tried again";
+        return v.Now - since < Pause(state.Tries) ? null : "it is tried again";
     }
 
     /// <summary>A VM of this host whose wait for this one is over, unless it starts now; null = none.</summary>

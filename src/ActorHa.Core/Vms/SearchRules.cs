@@ -115,8 +115,7 @@ internal static class SearchRules
     /// <summary>A copy may end before it is adopted or stopped, and nothing else would then record that the VM has run.</summary>
     private static IEnumerable<Event> OutdatedMemory(ClusterState s, List<VmSearched> results) => results
         .Where(result => result.Pid > 0 && s.Vm(result.Vm).SavedOn is not null)
-        .Select(result => new VmMemoryOutdated(result.Vm))
-        .Where(outdated => s.AllRead(outdated));
+        .Select(result => new VmMemoryOutdated(result.Vm));
 
     private static string? WhyOpen(ClusterState s, View v, VmName vm)
     {

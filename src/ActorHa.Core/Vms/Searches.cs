@@ -12,23 +12,20 @@ public static class Searches
     public static Event[] EndMaintenance(ClusterState s, string by)
     {
         Event[] searches = [.. s.Config.Vms.Keys.Select(vm => new VmSearchBegan(vm, AfterMaintenance: true))];
-        return [new MaintenanceEnded(by), .. CanSearch(s) ? searches : []];
+        return [new MaintenanceEnded(by), .. searches];
     }
-
-    /// <summary>Members of earlier versions cannot.</summary>
-    public static bool CanSearch(ClusterState s) => s.AllHave(Feature.Searches);
 
     /// <summary>
     /// The search that an owner begins for a VM that has vanished; none where no other host could be running it unnoticed.
     /// </summary>
     public static Event[] Begin(ClusterState s, View v, VmName vm)
     {
-        // The end of maintenance begins one forevery VM.
+        // The end of maintenance begins one for every VM.
         if (s.Maintenance is not null) return [];
         // A copy that is known blocks the start already, and beginning again would only delay its adoption.
         if (CopyHosts(s, vm).Any(host => host != v.Self)) return [];
         var others = s.Derived.Others(v.Self).Any(other => other.State.IsLiving || HostReports.IsUpWithoutAgent(s, v, other.Host, vm));
-        return others && CanSearch(s) ? [new VmSearchBegan(vm, AfterMaintenance: false)] : [];
+        return others ? [new VmSearchBegan(vm, AfterMaintenance: false)] : [];
     }
 
     /// <summary>Whether the VM's host was lost, and other hosts have to search for it before it fails over.</summary>
@@ -46,7 +43,7 @@ public static class Searches
     {
         if (s.Vm(vm) is not { Owner: { } lost, Search: null } state || s.IsOwned(vm)) return [];
         if (s.Config.Vms.GetValueOrDefault(vm)?.HasOtherStarters != true) return [];
-        if (UnwatchedHost(s, v, vm) is not null) return CanSearch(s) ? [new VmSearchBegan(vm, AfterMaintenance: false)] : [];
+        if (UnwatchedHost(s, v, vm) is not null) return [new VmSearchBegan(vm, AfterMaintenance: false)];
         // An agent notices a migration to its host only at its next scan.
         var thirds = s.Derived.Others(v.Self).Where(h => h.Host != lost.Host && h.State.IsLiving).Select(h => h.Host).ToList();
         var reachable = thirds.FindAll(host => v.HeardOf(v.Peer(host)) > v.HeardOf(v.Peer(lost.Host)) - NoticedWithin);
@@ -54,7 +51,7 @@ public static class Searches
         var mayHaveRun = state.Phase is VmPhase.Active or VmPhase.Stopping;
         if (!mayHaveRun || reachable.Count == 0 || s.Host(lost.Host).IsLiving) return [];
         var search = new VmSearchBegan(vm, AfterMaintenance: false) { Hosts = [v.Self, .. reachable] };
-        return s.AllRead(search) ? [new VmExited(vm, state.Epoch, ByGuest: false), search] : [];
+        return [new VmExited(vm, state.Epoch, ByGuest: false), search];
     }
 
     /// <summary>
@@ -77,8 +74,7 @@ public static class Searches
         if (!state.Active && !m.WasSent && (m.Failure is not null || m.Phase < MigrationPhase.Sending)) return all;
         ImmutableSortedSet<MemberName> pair = [operation.Host, m.Target];
         var postponed = s.Config.Hosts.Keys.Except(pair).Where(host => Presence.Of(s, vm, host).IsThere != false);
-        var scoped = all with { Hosts = pair, Postponed = [.. postponed] };
-        return s.AllRead(scoped) ? scoped : all;
+        return all with { Hosts = pair, Postponed = [.. postponed] };
     }
 
     /// <summary>What follows the end of the open search: the rest of an earlier one.</summary>
@@ -93,8 +89,7 @@ public static class Searches
     public static bool HoldsUpMigration(ClusterState s, VmName vm, MemberName source, MemberName target)
     {
         if (s.Vm(vm).Search is not { } search) return false;
-        if (search.Awaits(source) || search.Awaits(target) || CopyHosts(s, vm).Any()) return true;
-        return !s.AllHave(Feature.SearchOfSomeHosts);
+        return search.Awaits(source) || search.Awaits(target) || CopyHosts(s, vm).Any();
     }
 
     /// <summary>Another host on which a copy waits to be adopted; null = none.</summary>

@@ -91,7 +91,6 @@ internal static class VmRules
         var left = gaveUp ? $"is released by {v.Self}" : $"has stopped on {v.Self}";
         var killed = seen.WasKilled ? $"; it did not shut down within its stop-grace of {Spans.Of(s.StopGraceOf(vm))}, and was killed" : "";
         var released = new VmReleased(vm, state.Epoch, gaveUp) { WasKilled = seen.WasKilled };
-        if (!s.AllRead(released)) released = released with { WasKilled = false };
         var noted = gaveUp ? LeftHosts.Note(s, vm, v.Self, LeaveCause.StartFailed) : [];
         var search = seen.MayHaveMoved ? Searches.Begin(s, v, vm) : [];
         return Decision.Record("release", $"{vm} {left}: {reason}{killed}", [.. search, released, .. noted]);

@@ -88,13 +88,6 @@ public sealed record HostLeaving(MemberName Host, Incarnation Incarnation) : Eve
     public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).Joined != Incarnation
         ? s
         : s.With(Host, h => h with { Leaving = true, IsRebooting = IsReboot, Cut = h.OpenCut });
-
-    /// <summary>A reboot is recorded as a shutdown while a member is older than 0.8.0.</summary>
-    internal static HostLeaving Of(ClusterState s, MemberName host, bool isReboot)
-    {
-        var leaving = new HostLeaving(host, s.Host(host).Joined) { IsReboot = isReboot };
-        return s.AllRead(leaving) ? leaving : leaving with { IsReboot = false };
-    }
 }
 
 /// <summary>The host was healthy for a whole window, or an operator released it: its fence count is reset.</summary>

@@ -56,7 +56,6 @@ internal static class MemberRules
         if (s.ConfigNumber == 1 && v.Now - v.Started < s.Config.Timers.StartupGrace) return null;
         if (s.Vms.Values.All(vm => vm.Epoch == Epoch.None)) return null;
         var missing = new HostsNotJoined([.. s.Config.Hosts.Keys.Where(host => s.Host(host) is { Joined.Number: 0, WasNotJoined: false })]);
-        if (!s.AllRead(missing)) return null;
         return Decision.Record(
             "not-joined", $"{string.Join(", ", missing.Hosts)} has not joined yet: the VMs that have run do not wait for it", missing);
     }

@@ -86,15 +86,9 @@ internal static class Membership
         foreach (var forgotten in Forgetting(s, host)) yield return forgotten;
     }
 
-    /// <summary>
-    /// What forgets a host that is being removed, or that is being added again after an older version has removed it. There is nothing
-    /// while a member cannot read that: the removed host must still read the entry that disarms its watchdog.
-    /// </summary>
-    public static Event[] Forgetting(ClusterState s, MemberName host)
-    {
-        var forgotten = new HostForgotten(host);
-        return s.Host(host).Joined > Incarnation.None && s.AllRead(forgotten) ? [forgotten] : [];
-    }
+    /// <summary>What forgets a host that is being removed, or that is being added again after a removal before 0.5.0.</summary>
+    public static Event[] Forgetting(ClusterState s, MemberName host) =>
+        s.Host(host).Joined > Incarnation.None ? [new HostForgotten(host)] : [];
 
     /// <summary>
     /// Observe mode proves no host off, so one that has died could never be removed. Its VMs wait for an operator instead.

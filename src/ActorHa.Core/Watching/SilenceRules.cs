@@ -58,13 +58,13 @@ public static class SilenceRules
             var (longest, days) = (h.Silences?.Longest ?? TimeSpan.Zero, h.Silences?.Days ?? 0);
             var isDayOver = days < Week && v.Peer(host).IsHeard && v.HasHeardFor(Day, v.Now)
                 && (h.Silences is null || v.SinceLearned(h.Silences.Index) > Day);
-            // Nothing is recorded on the first day, so that a way back to an earlier version stays open.
+            // The first record covers a whole day.
             if (h.Silences is null && !isDayOver) continue;
             var seen = v.Silences.Longest.GetValueOrDefault(host);
             if (!isDayOver && seen <= longest + s.Config.Timers.Beat) continue;
             var news = new HostSilencesRecorded(host, seen > longest ? seen : longest, isDayOver ? days + 1 : days);
             var length = news.Longest > TimeSpan.Zero ? $"was {Spans.Of(news.Longest)}" : "was shorter than look-after";
-            if (s.AllRead(news)) return Decision.Record("silences", $"the longest silence of {host} in {news.Days} day(s) {length}", news);
+            return Decision.Record("silences", $"the longest silence of {host} in {news.Days} day(s) {length}", news);
         }
         return null;
     }

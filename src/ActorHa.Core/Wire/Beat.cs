@@ -136,7 +136,7 @@ public enum BeatHealth : byte
     /// <summary>The agent is stopping in an orderly way; the journal says until when.</summary>
     Leaving = 4,
 
-    /// <summary>It hears nobody on its guests' link. Sent only with further links, which versions before 0.4.0 cannot have.</summary>
+    /// <summary>It hears nobody on its guests' link. Sent only with further links.</summary>
     GuestLinkLost = 8,
 
     /// <summary>It does not hear the receiver on the main link. Sent only with further links, too.</summary>

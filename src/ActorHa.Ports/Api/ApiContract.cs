@@ -115,10 +115,7 @@ public static class ApiContract
     /// <summary>GET with the query <c>host</c>: <see cref="FenceProbeDto"/>.</summary>
     public const string FenceProbe = "/fence/probe";
 
-    /// <summary>
-    /// Like <see cref="FenceDrill"/>, for a host's watchdog. It has its own path, because an older agent would ignore a flag and cut the
-    /// power.
-    /// </summary>
+    /// <summary>Like <see cref="FenceDrill"/>, for a host's watchdog.</summary>
     public const string WatchdogDrill = "/fence/drill-watchdog";
 
     /// <summary>POST <see cref="HostReleaseCommand"/> → <see cref="CommandResult"/>.</summary>

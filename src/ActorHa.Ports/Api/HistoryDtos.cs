@@ -6,38 +6,19 @@ namespace ActorHa.Ports.Api;
 /// <summary>A part of the journal, in rising order.</summary>
 /// <param name="Entries">The entries.</param>
 /// <param name="LastIndex">Newest entry that the member has seen: more may follow behind the last one given.</param>
-/// <param name="Next">The value of <c>behind</c> that requests the next page; null from agents that do not support it.</param>
+/// <param name="Next">The value of <c>behind</c> that requests the next page.</param>
 /// <param name="More">More entries fit: older ones, or, where <c>behind</c> or <c>after</c> was given, later ones.</param>
 /// <param name="Missing">The part of the history that could not be looked at, and why; null = nothing.</param>
 /// <param name="Chosen">
 /// True if the entries are filtered by <c>vm</c>, <c>host</c>, <c>kind</c>, <c>since</c> or <c>until</c>.
-/// An agent that does not support these filters returns all entries.
 /// </param>
-[method: JsonConstructor]
 public sealed record HistoryDto(
     IReadOnlyList<HistoryEntryDto> Entries,
     long LastIndex,
     long? Next = null,
     bool More = false,
     string? Missing = null,
-    bool Chosen = false)
-{
-    /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
-    public HistoryDto(
-        IReadOnlyList<HistoryEntryDto> Entries, long LastIndex)
-        : this(
-            Entries, LastIndex, Next: null)
-    {
-    }
-
-    /// <summary>The values of version 0.1.0.</summary>
-    public void Deconstruct(
-        out IReadOnlyList<HistoryEntryDto> Entries, out long LastIndex)
-    {
-        Entries = this.Entries;
-        LastIndex = this.LastIndex;
-    }
-}
+    bool Chosen = false);
 
 /// <summary>One entry of the journal.</summary>
 /// <param name="Index">The entry's number.</param>
@@ -53,7 +34,6 @@ public sealed record HistoryDto(
 /// <param name="Lost">
 /// The entry belongs to a journal generation that was abandoned in a restore. It happened, but no longer affects the state.
 /// </param>
-[method: JsonConstructor]
 public sealed record HistoryEntryDto(
     long Index,
     DateTimeOffset When,
@@ -65,44 +45,19 @@ public sealed record HistoryEntryDto(
     DateTimeOffset? Learned = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Lost = false)
 {
-    /// <summary>The result, if this entry ends a fence drill. Agents before 0.3.0 do not send it.</summary>
+    /// <summary>The result, if this entry ends a fence drill.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DrillResultDto? Drill { get; init; }
 
-    /// <summary>The entry's part in an incident or a move, if it can have one. Agents before 0.4.0 do not send it.</summary>
+    /// <summary>The entry's part in an incident or a move, if it can have one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HistoryStepDto? Step { get; init; }
 
     /// <summary>
-    /// If a guest goes on with a replica in this entry: at most the writes of so many seconds are lost. Null if that is not known. Agents
-    /// before 0.7.0 do not send it.
+    /// If a guest goes on with a replica in this entry: at most the writes of so many seconds are lost. Null if that is not known.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public double? LossSeconds { get; init; }
-
-    /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
-    public HistoryEntryDto(
-        long Index, DateTimeOffset When, string Who, string Command, string Because, IReadOnlyList<string> Evidence,
-        IReadOnlyList<string> Events, DateTimeOffset? Learned)
-        : this(
-            Index, When, Who, Command, Because, Evidence, Events, Learned, Lost: false)
-    {
-    }
-
-    /// <summary>The values of version 0.1.0.</summary>
-    public void Deconstruct(
-        out long Index, out DateTimeOffset When, out string Who, out string Command, out string Because,
-        out IReadOnlyList<string> Evidence, out IReadOnlyList<string> Events, out DateTimeOffset? Learned)
-    {
-        Index = this.Index;
-        When = this.When;
-        Who = this.Who;
-        Command = this.Command;
-        Because = this.Because;
-        Evidence = this.Evidence;
-        Events = this.Events;
-        Learned = this.Learned;
-    }
 }
 
 /// <summary>How a fence drill ended.</summary>

@@ -31,6 +31,6 @@ public sealed record HookDto(string Driver, bool Installed, bool On, int Vms, st
     /// <summary>The hook does not guard the VMs yet, and will do so without a command once the cluster is protected.</summary>
     public bool Due { get; init; }
 
-    /// <summary>The storage of Proxmox VE that has the hook, or that would get it; null for other hypervisors, and before 0.7.0.</summary>
+    /// <summary>The storage of Proxmox VE that has the hook, or that would get it; null for other hypervisors.</summary>
     public string? Storage { get; init; }
 }

@@ -77,7 +77,7 @@ public sealed record SelfTestAnswerDto
     /// <summary>Why the storage cannot be tested; null if nothing is known against it.</summary>
     public string? Obstacle { get; init; }
 
-    /// <summary>The storage is local ZFS, so the guest gets replication jobs. Agents before 0.7.0 cannot do that.</summary>
+    /// <summary>The storage is local ZFS, so the guest gets replication jobs.</summary>
     public bool IsReplicated { get; init; }
 }
 

@@ -47,7 +47,7 @@ public sealed record OwnWordDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Aliases { get; init; }
 
-    /// <summary>The member's clock; null before version 0.3.0.</summary>
+    /// <summary>The member's clock.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? Clock { get; init; }
 

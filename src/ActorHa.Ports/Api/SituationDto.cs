@@ -11,11 +11,11 @@ namespace ActorHa.Ports.Api;
 /// <param name="AreGuestsDown">A guest that should run does not, or may not.</param>
 public sealed record SituationDto(string Host, string Headline, string Detail, string? Command, bool AreGuestsDown)
 {
-    /// <summary>The name of its <see cref="SituationKind"/>; null from an agent before 0.7.0. A later version may add names.</summary>
+    /// <summary>The name of its <see cref="SituationKind"/>. A later version may add names.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Kind { get; init; }
 
-    /// <summary>The members that are missing, and the guests that wait for this cause; null from an agent before 0.7.0.</summary>
+    /// <summary>The members that are missing, and the guests that wait for this cause.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Subjects { get; init; }
 

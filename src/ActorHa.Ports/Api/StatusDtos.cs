@@ -18,7 +18,6 @@ namespace ActorHa.Ports.Api;
 /// <param name="Vms">All VMs by name.</param>
 /// <param name="Beats">Heartbeats of this member since its agent's start.</param>
 /// <param name="Site">Each member's status report, if <c>actorha</c> asked for them. No other field depends on it.</param>
-[method: JsonConstructor]
 public sealed record StatusDto(
     string Cluster,
     string Member,
@@ -68,39 +67,6 @@ public sealed record StatusDto(
     /// <summary>Each peer on each link that it shares with this member; null = this member has only the main link.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<LinkDto>? Links { get; init; }
-    /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
-    public StatusDto(
-        string Cluster, string Member, string Role, bool Quorate, string QuorateDetail, long Lineage, long Index, long ConfigNumber,
-        MaintenanceDto Maintenance, IReadOnlyList<AlarmDto> Alarms, IReadOnlyList<RefusalDto> Refusals,
-        IReadOnlyList<MemberDto> Members, IReadOnlyList<VmDto> Vms, BeatsDto? Beats)
-        : this(
-            Cluster, Member, Role, Quorate, QuorateDetail, Lineage, Index, ConfigNumber, Maintenance, Alarms, Refusals, Members,
-            Vms, Beats, Site: null)
-    {
-    }
-
-    /// <summary>The values of version 0.1.0.</summary>
-    public void Deconstruct(
-        out string Cluster, out string Member, out string Role, out bool Quorate, out string QuorateDetail, out long Lineage,
-        out long Index, out long ConfigNumber, out MaintenanceDto Maintenance, out IReadOnlyList<AlarmDto> Alarms,
-        out IReadOnlyList<RefusalDto> Refusals, out IReadOnlyList<MemberDto> Members, out IReadOnlyList<VmDto> Vms,
-        out BeatsDto? Beats)
-    {
-        Cluster = this.Cluster;
-        Member = this.Member;
-        Role = this.Role;
-        Quorate = this.Quorate;
-        QuorateDetail = this.QuorateDetail;
-        Lineage = this.Lineage;
-        Index = this.Index;
-        ConfigNumber = this.ConfigNumber;
-        Maintenance = this.Maintenance;
-        Alarms = this.Alarms;
-        Refusals = this.Refusals;
-        Members = this.Members;
-        Vms = this.Vms;
-        Beats = this.Beats;
-    }
 }
 
 /// <summary>Heartbeats since the agent's start.</summary>
@@ -157,8 +123,7 @@ public sealed record RefusalDto(string Subject, string Because);
 /// <param name="Standby">The operator who put the host on standby; null = not on standby.</param>
 /// <param name="SyncMs">How long its etcd's disk took to sync a write, on the average of the last minute, ms; null = not known.</param>
 /// <param name="Off">The host's newest boot is proven to have ended, and the host has not joined since.</param>
-/// <param name="FenceRequest">The open fence request against it; null = none, or the member's version does not say.</param>
-[method: JsonConstructor]
+/// <param name="FenceRequest">The open fence request against it; null = none.</param>
 public sealed record MemberDto(
     string Name,
     string Role,
@@ -193,39 +158,6 @@ public sealed record MemberDto(
     /// <summary>The names of the unmanaged guests that run on this host.</summary>
     public IReadOnlyList<string> RunningUnmanaged() =>
         [.. (Unmanaged ?? []).Where(guest => guest.Running).Select(guest => UnprotectedGuests.NameOf(guest.Name, guest.Id))];
-
-    /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
-    public MemberDto(
-        string Name, string Role, string Verdict, long Incarnation, bool Admitted, bool Closed, bool Leaving,
-        ProtectionDto? Protection, long? ConfigNumber, long? BeatAgeMs, long MemoryUsedMb, long MemoryTotalMb, int Fences,
-        string? Standby)
-        : this(
-            Name, Role, Verdict, Incarnation, Admitted, Closed, Leaving, Protection, ConfigNumber, BeatAgeMs, MemoryUsedMb,
-            MemoryTotalMb, Fences, Standby, SyncMs: null)
-    {
-    }
-
-    /// <summary>The values of version 0.1.0.</summary>
-    public void Deconstruct(
-        out string Name, out string Role, out string Verdict, out long Incarnation, out bool Admitted, out bool Closed,
-        out bool Leaving, out ProtectionDto? Protection, out long? ConfigNumber, out long? BeatAgeMs, out long MemoryUsedMb,
-        out long MemoryTotalMb, out int Fences, out string? Standby)
-    {
-        Name = this.Name;
-        Role = this.Role;
-        Verdict = this.Verdict;
-        Incarnation = this.Incarnation;
-        Admitted = this.Admitted;
-        Closed = this.Closed;
-        Leaving = this.Leaving;
-        Protection = this.Protection;
-        ConfigNumber = this.ConfigNumber;
-        BeatAgeMs = this.BeatAgeMs;
-        MemoryUsedMb = this.MemoryUsedMb;
-        MemoryTotalMb = this.MemoryTotalMb;
-        Fences = this.Fences;
-        Standby = this.Standby;
-    }
 }
 
 /// <summary>An open fence request and its phase.</summary>
@@ -247,7 +179,6 @@ public sealed record FenceRequestDto(long Number, string State, string Detail, D
 /// <param name="Switched">When the device was last proven to have switched the host off; null = never, or not known here.</param>
 /// <param name="Drill">The newest drill: its grade and its age; null = none.</param>
 /// <param name="Checks">Each responding member's own check, by member name, if <c>actorha</c> has requested them.</param>
-[method: JsonConstructor]
 public sealed record ProtectionDto(
     bool Ready,
     string Detail,
@@ -261,7 +192,7 @@ public sealed record ProtectionDto(
     /// <summary>Each fence level has powered the host off in a drill, with the plugs that are configured now.</summary>
     public bool IsDrilled { get; init; }
 
-    /// <summary>The host's fence levels, in order; null from an agent before 0.6.0.</summary>
+    /// <summary>The host's fence levels, in order.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<FenceLevelDto>? Levels { get; init; }
 
@@ -272,26 +203,4 @@ public sealed record ProtectionDto(
     /// <summary>The host's watchdog; null = it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public WatchdogDto? Watchdog { get; init; }
-
-    /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
-    public ProtectionDto(
-        bool Ready, string Detail, long? AgeMs, long? ProvenAgeMs, long? RoundTripMs, DateTimeOffset? Switched, string? Drill)
-        : this(
-            Ready, Detail, AgeMs, ProvenAgeMs, RoundTripMs, Switched, Drill, Checks: null)
-    {
-    }
-
-    /// <summary>The values of version 0.1.0.</summary>
-    public void Deconstruct(
-        out bool Ready, out string Detail, out long? AgeMs, out long? ProvenAgeMs, out long? RoundTripMs,
-        out DateTimeOffset? Switched, out string? Drill)
-    {
-        Ready = this.Ready;
-        Detail = this.Detail;
-        AgeMs = this.AgeMs;
-        ProvenAgeMs = this.ProvenAgeMs;
-        RoundTripMs = this.RoundTripMs;
-        Switched = this.Switched;
-        Drill = this.Drill;
-    }
 }

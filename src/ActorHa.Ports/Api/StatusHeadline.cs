@@ -46,7 +46,7 @@ public sealed class StatusHeadline
         if (status.Starting) return new("Starting", $"The agent of {status.Member} has not joined the others yet.", HeadlineTone.Warning);
         if (status.Situation is { } situation) return Of(situation);
 
-        // An agent before 0.7.0 has no situation for this.
+        // An agent whose decision loop has not run yet reports no situation.
         if (!status.Quorate) return WithoutQuorum(status);
         if (status.Observing)
             return Suspended("The cluster is in observe mode, and starts, stops and fences nothing until you run:", "actorha protect");

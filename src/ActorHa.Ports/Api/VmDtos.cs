@@ -35,7 +35,7 @@ public sealed record VmDto(
 
     /// <summary>
     /// Why the VM may run outside the cluster, as in "was migrated away from pve1, and no member has received it". A start ends that
-    /// state. Left out of the JSON otherwise, and by agents before 0.5.0.
+    /// state. Left out of the JSON otherwise.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Outside { get; init; }

@@ -90,7 +90,7 @@ public static class ClusterChecks
             else if (member.Word is null)
                 yield return new("member", member.Name, true, $"it was not checked: {member.WhyNot}", HowToSeeAgent(c, member.Name));
             else if (member.Word.Findings is null)
-                yield return new("member", member.Name, false, "its agent has not checked its machine", "wait 10 s, or upgrade it");
+                yield return new("member", member.Name, false, "its agent has not checked its machine", "wait 10 s");
             foreach (var finding in member.Word?.Findings ?? []) yield return finding;
         }
     }
@@ -171,18 +171,17 @@ public static class ClusterChecks
             : $"{hook.Driver} can start a VM that runs elsewhere: {hook.Detail}"
         select new FindingDto("hook", member.Name, true, problem, hook.Obstacle ?? "actorha hook on, there");
 
-    /// <summary>Proxmox VE starts no guest whose script it cannot read. Older hosts do not report the storage, and cannot follow.</summary>
+    /// <summary>Proxmox VE starts no guest whose script it cannot read.</summary>
     private static IEnumerable<FindingDto> HookStorage(CheckedCluster c)
     {
         var hooks = c.Reports.Select(member => member.Report.Hooks?.Of("proxmox")).OfType<HookDto>().ToList();
         if (hooks.Find(hook => hook is { Installed: true, Vms: > 0, Storage: not (null or "local") }) is not { } elsewhere) yield break;
-        var condition = hooks.Exists(hook => hook.Storage is null) ? "once all members run 0.7.0, " : "";
         yield return new(
             "hook",
             c.Status.Cluster,
             IsSerious: false,
             $"the hook lies on the storage {elsewhere.Storage}, so no managed guest starts while that is unavailable",
-            $"{condition}run actorha hook on, on each host: it moves the hook to local");
+            "run actorha hook on, on each host: it moves the hook to local");
     }
 
     private static IEnumerable<FindingDto> Bridges(CheckedCluster c) => GuestBridges.Compare([.. c.Reports]);

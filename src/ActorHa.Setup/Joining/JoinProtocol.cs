@@ -12,7 +12,7 @@ internal sealed record JoinGreeting(string Authority);
 
 /// <param name="Secret">The token's secret.</param>
 /// <param name="Claim">Empty only asks whom the token is for. Otherwise random bytes that bind the token to this machine.</param>
-/// <param name="ChecksSignatures">False from versions before 0.4.0.</param>
+/// <param name="ChecksSignatures">Always true in a request with a token, which a host of 0.8.0 can refuse otherwise.</param>
 /// <param name="Wanted">In place of a token: what a member asks for, with its certificate.</param>
 internal sealed record JoinRequest(byte[] Secret, byte[] Claim, bool ChecksSignatures = false, SecretRequest? Wanted = null);
 

@@ -109,7 +109,6 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
             if (token.Expires <= now) return new($"this token has expired: run actorha member add {name} on {self} for a new one");
             if (TrustRules.RotationWaits(state) is not null)
                 return new($"the secrets are being replaced: run actorha member add {name} on {self} for a new token");
-            if (files.IsHostsOnly && !request.ChecksSignatures) return new("this cluster needs version 0.4.0 or later: upgrade first");
             if (request.Claim.Length == 0)
                 return new(Offer: new JoinOffer(settings.Cluster, token.Member, token.IsWitness, now, DashboardPassword() is not null));
             var claim = SHA256.HashData(request.Claim);

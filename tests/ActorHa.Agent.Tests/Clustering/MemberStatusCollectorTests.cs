@@ -41,16 +41,6 @@ public sealed class MemberStatusCollectorTests(ITestOutputHelper output)
         Assert.All(after.Members.Skip(1), m => Assert.NotNull(m.Word));
     }
 
-    [Fact]
-    public async Task A_member_of_the_version_before_shows_as_such()
-    {
-        await using var bench = new SiteBench(output);
-        bench.Journal = s => s with { Agents = s.Agents.SetItem(W, new AgentRun("9f1c")) };
-        var site = await WordsOf(bench, B, () => bench.Known(B)).GatherAsync();
-        var old = site.Members.Single(m => m.Name == "witness");
-        Assert.Equal(("0.1.0", "version 0.1.0 does not send status reports", null), (old.Version, old.WhyNot, old.Word));
-    }
-
     [Theory]
     [InlineData(61, true, true, true)]
     [InlineData(59, true, true, false)]

@@ -40,7 +40,7 @@ public sealed class FeedDeadlineTests : IDisposable
     }
 
     [Fact]
-    public void The_next_agent_inherits_that_the_timer_counts_twice_in_a_format_that_older_agents_ignore()
+    public void The_next_agent_inherits_that_the_timer_counts_twice()
     {
         using var agent = StartAgent();
         agent.Hold(FeedUntil(165) with { FirmwareCountsTwice = true });

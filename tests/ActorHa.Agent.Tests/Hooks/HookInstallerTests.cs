@@ -83,8 +83,7 @@ public sealed class HookInstallerTests
         await installer.LookAsync();
         Assert.True(File.Exists(host.At("/var/lib/vz/snippets/actorha-hook")));
         Assert.False(Directory.Exists(host.At("/mnt")));
-        // A host before 0.7.0 names no storage, and would not have used this one.
-        other = Word("rainbowdash", true);
+        other = Word("rainbowdash", true, "backup");
         await installer.LookAsync();
         Assert.Empty(calls);
         other = Word("rainbowdash", true, "local");

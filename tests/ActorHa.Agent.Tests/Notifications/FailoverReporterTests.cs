@@ -30,7 +30,7 @@ public sealed class FailoverReporterTests
         Assert.Equal(
             "lists runs on rainbowdash after 0.5 s; mail runs on rainbowdash after 1.0 s; applejack is silent; applejack is proven off",
             item.Text);
-        // Members of 0.2.0 derive the same key.
+        // Every member derives the same key.
         Assert.Equal(($"recovery/1/{proof}", NotificationNames.Recovery, false), (item.Key, item.Name, item.Lasts));
         Assert.Empty(Read(minutes: 10));
     }

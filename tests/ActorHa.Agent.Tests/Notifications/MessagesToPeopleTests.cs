@@ -143,7 +143,7 @@ public sealed class MessagesToPeopleTests
     }
 
     [Fact]
-    public void What_people_were_told_is_no_open_alarm_for_an_older_member()
+    public void What_people_were_told_is_no_second_open_alarm()
     {
         Pass(400, Report("pve1", NoWitness));
         Assert.Equal([true, false], _scheduler.Told.Select(told => told.Item.Lasts));
@@ -166,7 +166,7 @@ public sealed class MessagesToPeopleTests
         Alarm(AlarmKind.HypervisorSays, vm, $"the hypervisor reports a problem with {vm}: libvirtd does not answer");
 
     private static NotificationReport Report(string member, params NotificationItem[] items) =>
-        new(member, items, []) { Members = ["pve1", "pve2", "witness"] };
+        new(member, items, []) { Members = ["pve1", "pve2", "witness"], IsUnsure = items.Contains(NoMajority) };
 
     /// <summary>Time passes, and these reports come every five seconds. Returns the titles that people get.</summary>
     private List<string> Pass(int seconds, params NotificationReport[] reports)

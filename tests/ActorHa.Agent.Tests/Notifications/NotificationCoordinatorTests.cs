@@ -215,16 +215,6 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
         Assert.InRange(JsonSerializer.Serialize(shared, ApiContract.Json).Length, 40_000, 64_000);
     }
 
-    [Fact]
-    public void The_messages_of_version_0_2_are_read()
-    {
-        const string told = """[{"item":{"key":"k","name":"recovery","text":"t","lasts":false},"at":"2026-01-02T03:04:05Z","times":1}]""";
-        var answer = JsonSerializer.Deserialize<NotificationsAcknowledged>($$"""{"told":{{told}}}""", ApiContract.Json)!;
-        var report = JsonSerializer.Deserialize<NotificationReport>($$"""{"member":"w","items":[],"told":{{told}}}""", ApiContract.Json)!;
-        Assert.Equal(("k", null), (answer.Told[0].Item.Key, answer.Outboxes));
-        Assert.Equal(("k", null), (report.Told[0].Item.Key, report.Outboxes));
-    }
-
     private async Task<List<TestMember>> StartAsync(SiteBench bench)
     {
         var members = All.Select(name => Member(name)).ToList();

@@ -103,15 +103,13 @@ public sealed class PeerAlarmExchangeTests
     }
 
     [Fact]
-    public void A_paused_guest_is_known_to_all_and_is_no_alarm_for_an_earlier_version()
+    public void A_paused_guest_is_known_to_all_and_is_no_alarm()
     {
         var (here, mail) = (Notes(Own), new VmName("mail"));
         var pulse = new PeerAlarmExchange(Other, () => [], _time) { PausedHere = () => [mail] }.Write(new Instant(1));
         here.Read(Pulse(Other, pulse));
         Assert.Equal((true, false), (here.IsPaused(Other, mail), here.IsPaused(Own, mail)));
         Assert.Empty(here.Alarms);
-        var asEarlier = System.Text.Json.JsonSerializer.Deserialize<List<AlarmDto>>(pulse.AsSpan(sizeof(long)), ApiContract.Json)!;
-        Assert.Null(Assert.Single(asEarlier).Name);
     }
 
     [Fact]

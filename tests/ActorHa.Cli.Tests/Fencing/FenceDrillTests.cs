@@ -9,12 +9,13 @@ public sealed class FenceDrillTests
 
     private static HistoryEntryDto Entry(long index, string command, string because) => new(index, Noon, "witness", command, because, [], []);
 
-    private static async Task<FakeAgent> DrillsAsync(string end, DrillResultDto? result = null)
+    private static async Task<FakeAgent> DrillsAsync(string end, DrillResultDto result)
     {
         var agent = await FakeAgent.StartAsync();
         agent.Answers["POST /fence/drill"] = new CommandResult(true, "twilight drills rainbowdash: it is switched off (e9)", 20);
         // An agent that restarts in between is waited for.
         var asked = 0;
+        var other = Entry(22, "drill-ended", "drill of applejack: good: another") with { Drill = new("applejack", "good") };
         var last = Entry(23, "drill-ended", end) with { Drill = result };
         agent.Answers["GET /history"] = async (HttpContext context) =>
         {
@@ -22,7 +23,7 @@ public sealed class FenceDrillTests
             if (asked == 2) { context.Abort(); return; }
             await context.Response.WriteAsJsonAsync(asked == 1
                 ? new HistoryDto([Entry(21, "prove", "rainbowdash is proven off")], 21)
-                : new HistoryDto([Entry(22, "drill-ended", "drill of applejack: good: another"), last], 23), ApiContract.Json);
+                : new HistoryDto([other, last], 23), ApiContract.Json);
         };
         return agent;
     }
@@ -30,7 +31,7 @@ public sealed class FenceDrillTests
     [Fact]
     public async Task A_drill_prints_its_steps_until_it_has_ended()
     {
-        await using var agent = await DrillsAsync("drill of rainbowdash: good: proven off after 0.50 s");
+        await using var agent = await DrillsAsync("drill of rainbowdash: good: proven off after 0.50 s", new("rainbowdash", "good"));
         var (code, text, error) = await Run.Plain(agent, "fence", "drill", "rainbowdash", "--yes");
         Assert.Equal((ExitCodes.Ok, ""), (code, error));
         Assert.Equal(4, text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
@@ -43,7 +44,7 @@ public sealed class FenceDrillTests
     [Fact]
     public async Task Force_reaches_the_agent()
     {
-        await using var agent = await DrillsAsync("drill of rainbowdash: good: proven off after 0.50 s");
+        await using var agent = await DrillsAsync("drill of rainbowdash: good: proven off after 0.50 s", new("rainbowdash", "good"));
         Assert.Equal(ExitCodes.Ok, (await Run.Plain(agent, "fence", "drill", "rainbowdash", "--force", "--yes")).Code);
         Assert.Equal("{\"host\":\"rainbowdash\",\"operator\":\"twilight\",\"force\":true}", agent.Heard.First().Body);
     }
@@ -81,13 +82,6 @@ public sealed class FenceDrillTests
         Assert.Equal(ExitCodes.Ok, code);
         Assert.All(["watchdog alone", "a failover by it takes 68 s", "reset after 19.5 s"], part => Assert.Contains(part, text));
         Assert.DoesNotContain("fence device", text);
-    }
-
-    [Fact]
-    public async Task A_failed_drill_is_an_exit_code_also_with_an_older_agent()
-    {
-        await using var agent = await DrillsAsync("drill of rainbowdash: failed: it did not join within 20 min");
-        Assert.Equal(ExitCodes.Refused, (await Run.Plain(agent, "fence", "drill", "rainbowdash", "--yes")).Code);
     }
 
     [Fact]

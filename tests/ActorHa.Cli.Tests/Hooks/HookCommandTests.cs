@@ -82,7 +82,7 @@ public sealed class HookCommandTests : IDisposable
     public async Task Another_vm_under_a_managed_id_gets_neither_the_hook_nor_the_script_of_the_destroyed_one()
     {
         Proxmox();
-        other = new HookDto("proxmox", true, false, 1, "");
+        other = new HookDto("proxmox", true, false, 1, "") { Storage = "local" };
         host.Manage(Mail.Proxmox() with { Identity = Mail.Uuid });
         host.Write("etc/pve/qemu-server/101.conf", $"smbios1: uuid={Mail.OtherUuid}\n");
         Assert.Equal(0, (await RunAsync("hook", "on")).Code);
@@ -110,7 +110,7 @@ public sealed class HookCommandTests : IDisposable
         Assert.True(File.Exists(file));
         Assert.Empty(programs);
 
-        other = new HookDto("proxmox", true, false, 1, "");
+        other = new HookDto("proxmox", true, false, 1, "") { Storage = "local" };
         (code, said, _) = await RunAsync("hook", "on");
         Assert.Equal((0, $"{file} is installed\nVM 101 now calls {file}\nVM 102 now calls {file}\n"), (code, said));
         const string ours = "--hookscript local:snippets/actorha-hook";
@@ -126,7 +126,7 @@ public sealed class HookCommandTests : IDisposable
     public async Task Hook_off_restores_the_previous_hookscripts()
     {
         Proxmox();
-        other = new HookDto("proxmox", true, false, 1, "");
+        other = new HookDto("proxmox", true, false, 1, "") { Storage = "local" };
         await RunAsync("hook", "on");
         programs.Clear();
         refusal = "cluster not ready - no quorum?";
@@ -147,7 +147,7 @@ public sealed class HookCommandTests : IDisposable
     public async Task A_vm_that_leaves_the_cluster_gets_back_what_it_had()
     {
         Proxmox();
-        other = new HookDto("proxmox", true, true, 1, "");
+        other = new HookDto("proxmox", true, true, 1, "") { Storage = "local" };
         await RunAsync("hook", "on");
         programs.Clear();
         var hook = new ProxmoxHook(new LocalMachine(host.Root, Do));
@@ -164,7 +164,7 @@ public sealed class HookCommandTests : IDisposable
     {
         Proxmox();
         Assert.Equal((0, "Proxmox VE has no ActorHa hook\n", ""), await RunAsync(away: true, "hook", "off"));
-        other = new HookDto("proxmox", true, true, 1, "");
+        other = new HookDto("proxmox", true, true, 1, "") { Storage = "local" };
         await RunAsync("hook", "on");
         var (code, said, _) = await RunAsync(away: true, "hook", "off");
         Assert.Equal(0, code);
@@ -177,7 +177,7 @@ public sealed class HookCommandTests : IDisposable
     public async Task No_vm_loses_the_hook_by_a_list_that_is_missing_or_may_be_old()
     {
         Proxmox();
-        other = new HookDto("proxmox", true, true, 1, "");
+        other = new HookDto("proxmox", true, true, 1, "") { Storage = "local" };
         await RunAsync("hook", "on");
         programs.Clear();
         host.Manage(Mail.Proxmox());
@@ -188,7 +188,7 @@ public sealed class HookCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_hook_on_a_share_moves_to_local_only_when_all_hosts_can_follow_and_its_old_file_stays()
+    public async Task A_hook_on_a_share_moves_to_local_when_all_hosts_have_it_there_and_its_old_file_stays()
     {
         Proxmox();
         const string Shared = "hookscript: nas:snippets/actorha-hook\n";
@@ -196,10 +196,11 @@ public sealed class HookCommandTests : IDisposable
         host.Write("etc/pve/qemu-server/102.conf", Shared);
         host.Write("etc/pve/nodes/rainbowdash/qemu-server/103.conf", Shared);
         var (old, local) = (host.At("mnt/pve/nas/snippets/actorha-hook"), host.At("var/lib/vz/snippets/actorha-hook"));
-        other = new HookDto("proxmox", true, true, 1, "");
-        Assert.Equal((0, $"{old} is installed\n", ""), await RunAsync("hook", "on"));
+        // It stays where it is while the other host has not reported.
+        await RunAsync("hook", "on");
+        Assert.Equal((true, false), (File.Exists(old), File.Exists(local)));
 
-        other = other with { Storage = "nas" };
+        other = new HookDto("proxmox", true, true, 1, "") { Storage = "nas" };
         Assert.EndsWith("run actorha hook on there\n", (await RunAsync("hook", "on")).Out, StringComparison.Ordinal);
         Assert.True(File.Exists(local));
         Assert.Empty(programs);

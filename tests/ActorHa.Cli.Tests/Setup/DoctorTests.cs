@@ -247,8 +247,7 @@ public sealed class DoctorTests : IDisposable
     [Theory]
     [InlineData("local", "local", null)]
     [InlineData("backup", "backup", "run actorha hook on")]
-    [InlineData("backup", null, "once all members run 0.7.0, run actorha hook on")]
-    public void A_hook_on_another_storage_is_named_with_the_command_that_moves_it(string first, string? second, string? fix)
+    public void A_hook_on_another_storage_is_named_with_the_command_that_moves_it(string first, string second, string? fix)
     {
         MemberWordDto Host(string name, string? storage) =>
             new(name, "0.3.0", "", Healthy with { Hooks = new("", "", null, [new("proxmox", true, true, 1, "") { Storage = storage }]) });

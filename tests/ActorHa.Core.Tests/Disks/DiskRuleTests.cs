@@ -155,16 +155,6 @@ public sealed class DiskRuleTests
         c.After(new WantVm(Mail, true, "operator")).Decides().ThenRecords<VmStarting>();
     }
 
-    [Fact]
-    public void Beside_an_older_member_a_change_is_an_alarm_and_the_vm_is_neither_restarted_nor_released()
-    {
-        var c = Has(Site().And(OlderWitness), "@overlay");
-        c.Decides().ThenNothing("cannot be recorded before all members run version 0.3.0", alarm: true);
-        Assert.DoesNotContain(Has(c.Sees(Mail, VmCondition.Ended, 1), "@overlay").Settle(), e => e is VmStarting);
-        c.And(new VmMoveOrdered(Mail, B, "operator")).Settle();
-        Has(c.Sees(Mail, VmCondition.Absent, order: c.Index), "@overlay").Decides().ThenNothing("before its new disks are recorded");
-    }
-
     private static Case Pinned()
     {
         var c = SiteOf("proxmox").As(A).Sees(new VmDescription(Mail, 0, A, "") { LocalDisk = "scsi0 is on tank" });

@@ -93,17 +93,6 @@ public sealed class NewestDataTests
     }
 
     [Fact]
-    public void Beside_a_member_of_0_6_0_a_start_records_its_disks_without_their_NFS_IDs()
-    {
-        var c = OnRainbowdash(Case.TheSite());
-        var older = AgentRun.Of(new Version(0, 6, 0), "older");
-        var s = c.State with { Needs = older.Version, Agents = c.State.Agents.SetItem(W, older) };
-        var claim = CommandDecider.Decide(s, c.View, Claim(c, new() { Identities = [OnNas] }));
-        var recorded = Assert.IsType<VmStorageRecorded>(Assert.Single(claim.Events));
-        Assert.Null(Assert.Single(recorded.Storage!.Identities).NfsId);
-    }
-
-    [Fact]
     public void An_operators_acceptance_of_other_disks_ends_with_the_start()
     {
         var s = With(new(A, [Image], DiskSet.Empty) { IsAccepted = true }).State;
@@ -111,15 +100,6 @@ public sealed class NewestDataTests
         Assert.True(NewestData.OfDevices(s, Mail, A, facts).IsYes);
         Assert.True(VmStorage.Of(s, Mail, A, facts, isInUse: false)!.IsAccepted);
         Assert.False(VmStorage.Of(s, Mail, A, facts)!.IsAccepted);
-    }
-
-    [Fact]
-    public void Beside_a_member_of_0_5_0_the_last_host_starts_on_any_disk()
-    {
-        var s = With(new(A, [Image], DiskSet.Empty)).State;
-        var older = AgentRun.Of(new Version(0, 5, 0), "older");
-        s = s with { Needs = older.Version, Agents = s.Agents.SetItem(W, older) };
-        Assert.True(NewestData.OfDevices(s, Mail, A, new() { Identities = [Image with { Id = "naa.2" }] }).IsYes);
     }
 
     [Fact]
@@ -137,17 +117,6 @@ public sealed class NewestDataTests
         Looks(c.As(A), new() { Doubts = [NoIdentity] }).Settle();
         Looks(c.As(B), new() { Doubts = [NoIdentity] }).Settle();
         Assert.Equal(A, NewestData.OnlyHost(c.State, Mail));
-    }
-
-    [Fact]
-    public void Beside_a_member_of_0_4_0_a_device_without_an_identity_still_fails_over()
-    {
-        var c = OnRainbowdash(With(new(A, [Image], DiskSet.Empty)));
-        var older = AgentRun.Of(new Version(0, 4, 0), "older");
-        var s = c.State with { Needs = older.Version, Agents = c.State.Agents.SetItem(W, older) };
-        var claim = Claim(c, new() { Identities = [Image], Doubts = [NoIdentity] });
-        Assert.True(CommandDecider.Decide(s, c.View, claim).IsAlreadySo);
-        Assert.False(CommandDecider.Decide(c.State, c.View, claim).IsAlreadySo);
     }
 
     [Theory]

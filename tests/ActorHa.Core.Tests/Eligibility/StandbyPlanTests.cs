@@ -40,14 +40,5 @@ public sealed class StandbyPlanTests
         Assert.Equal(B, PlanOfMail(c.State, c.View).Target);
     }
 
-    [Fact]
-    public void Beside_a_member_of_0_5_0_a_standby_needs_the_permission_beforehand()
-    {
-        var (c, older) = (Case.TheSite(), AgentRun.Of(new Version(0, 5, 0), "older"));
-        var s = c.State with { Needs = older.Version, Agents = c.State.Agents.SetItem(W, older) };
-        Assert.True(CommandDecider.Decide(s, c.View, new SetStandby(A, true, "ann") { IsLive = true }).NeedsRestart);
-        Assert.True(CommandDecider.Decide(s, c.View, new SetStandby(A, true, "ann")).Acts);
-    }
-
     private static PlannedMove PlanOfMail(ClusterState s, View v) => StandbyPlan.Of(s, v, A).Single(move => move.Vm == Mail);
 }

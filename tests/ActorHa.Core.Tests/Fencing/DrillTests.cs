@@ -70,7 +70,7 @@ public sealed class DrillTests
     }
 
     [Fact]
-    public void A_drill_gives_no_order_for_the_next_level_even_if_an_older_member_has_gone_on_to_it()
+    public void A_drill_gives_no_order_for_the_next_level_even_if_the_journal_has_gone_on_to_it()
     {
         var c = Began(out var asked);
         Assert.Contains(B, c.Orders().Fences.Keys);

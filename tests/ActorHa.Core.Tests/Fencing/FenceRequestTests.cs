@@ -136,16 +136,13 @@ public sealed class FenceRequestTests
         Assert.Contains(report.Switch, c.State.Host(A).OpenSwitches);
     }
 
-    [Theory]
-    [InlineData("0.4.0", false)]
-    [InlineData("0.5.0", true)]
-    public void A_refused_command_ends_the_attempt_and_is_marked_if_all_members_can_read_that(string version, bool isMarked)
+    [Fact]
+    public void A_refused_command_ends_the_attempt_and_is_marked()
     {
-        var witness = new AgentStarted(W, AgentRun.Of(Version.Parse(version), "other"), version);
-        var c = TheSite().And(witness).And(Asks(A, B)).AndMine(Switches(A, B));
+        var c = TheSite().And(Asks(A, B)).AndMine(Switches(A, B));
         var report = Reports(c.Index, FencerOutcome.StoodDown) with { IsRefused = true };
 
-        c.Sees(A, report).Decides().ThenRecords<FenceEnded>(e => e.IsRefused == isMarked);
+        c.Sees(A, report).Decides().ThenRecords<FenceEnded>(e => e.IsRefused);
     }
 
     [Fact]

@@ -72,13 +72,6 @@ public sealed class FirmwareWatchdogTests
         Assert.False(CountsTwice(c.And(new WatchdogDrillBegan(B, I(2), W, RunOf(W), RunOf(B), "operator"))));
     }
 
-    [Fact]
-    public void Beside_a_member_that_would_arm_the_whole_timeout_the_drill_fails()
-    {
-        var older = new AgentStarted(A, AgentRun.Of(new Version(0, 7, 0), "older"), "0.7.0");
-        Unfed().And(older).Later(11.2).As(B).Decides().ThenRecords<WatchdogDrillEnded>(e => e.Outcome == WatchdogDrillOutcome.Late);
-    }
-
     private static Case Site() => TheSite(b => b.Hosts[B] = b.Hosts[B] with { Watchdog = Config }).As(W);
 
     private static Case Unfed() => Site().After(Drill).And(new WatchdogLeftUnfed(B, Whole));

@@ -28,15 +28,6 @@ public sealed class ForeignGuidTests
     [Fact]
     public void Another_machine_that_is_off_disarms_too() => Assert.False(IsArmedAfter("first", isReady: false));
 
-    [Fact]
-    public void Beside_a_member_of_0_5_0_it_disarms_the_host()
-    {
-        Check("first", isReady: true);
-        var older = AgentRun.Of(new Version(0, 5, 0), "older");
-        var s = _site.State with { Needs = older.Version, Agents = _site.State.Agents.SetItem(W, older) };
-        Assert.IsType<FencingDisarmed>(Assert.Single(ClusterDecider.Decide(s, _site.View).Next!.Events));
-    }
-
     private bool IsArmedAfter(string? guid, bool isReady = true)
     {
         Check(guid, isReady);

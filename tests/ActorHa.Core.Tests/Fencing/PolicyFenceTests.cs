@@ -8,8 +8,6 @@ namespace ActorHa.Core.Tests;
 /// </summary>
 public sealed class PolicyFenceTests
 {
-    private static readonly AgentStarted WitnessOf040 = new(W, AgentRun.Of(new Version(0, 4, 0), "older"), "0.4.0");
-
     [Fact]
     public void A_policy_is_no_operator()
     {
@@ -20,11 +18,6 @@ public sealed class PolicyFenceTests
 
         Assert.Equal((1, false), (c.State.Host(A).Fences, c.State.Host(A).SwitchedOff!.ByOperator));
     }
-
-    [Fact]
-    public void Beside_an_older_member_the_request_has_the_form_that_it_can_read() =>
-        Seeing(Isolated().And(WitnessOf040).Later(121)).Decides()
-            .ThenRecords<FenceRequested>(r => r is { RecordedReason: null, Operator: LinkRules.Policy, Reason: FenceReason.Isolation });
 
     [Fact]
     public void The_entry_names_the_vms_that_the_fence_ends() =>
@@ -137,7 +130,7 @@ public sealed class PolicyFenceTests
     [Fact]
     public void A_request_of_an_older_version_is_not_carried_out_again_after_its_reason_has_gone()
     {
-        var c = Isolated().And(WitnessOf040).Enter(Asks(A, W, person: LinkRules.Policy), Switches(A, W)).And(new HostReconnected(A));
+        var c = Isolated().Enter(Asks(A, W, person: LinkRules.Policy), Switches(A, W)).And(new HostReconnected(A));
 
         c.Later(600).Decides().ThenRecordsNo<FenceSwitching>();
     }

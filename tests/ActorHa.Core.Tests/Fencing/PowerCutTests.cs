@@ -28,18 +28,6 @@ public sealed class PowerCutTests
         Assert.Equal((FencerOutcome.Proven, Power.Unknown), (bench.Said[^1].Outcome, bench.Said[^1].Found));
     }
 
-    [Fact]
-    public void Beside_an_older_member_the_proof_carries_the_finding()
-    {
-        var older = new AgentStarted(W, AgentRun.Of(new Version(0, 6, 0), "older"), "0.6.0");
-        var c = Site().And(older, Asks(A, B)).Sees(A, Verdict.Silent, power: Power.On).Later(5);
-        c.Decides().ThenRecords<FenceSwitching>().ThenRecordsNo<PowerFound>();
-
-        c.AndMine(Switches(A, B));
-        c.Sees(A, Reports(c.Index, FencerOutcome.Proven, proof: ByDevice) with { Found = Power.On });
-        c.Decides().ThenRecords<HostFenced>(fenced => fenced.Proof.WasRunning);
-    }
-
     [Theory]
     [InlineData(Power.On, "ActorHa powers applejack on again", null)]
     [InlineData(Power.Unknown, "ActorHa powers applejack on again", null)]

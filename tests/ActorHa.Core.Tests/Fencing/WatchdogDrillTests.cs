@@ -73,7 +73,6 @@ public sealed class WatchdogDrillTests
         Site().As(B).Commands(Order).ThenNothing("cannot time its own reset");
         Site().After(Order).Commands(Order).ThenNothing("already in a drill");
         Site().After(Order).Commands(new Unprotect("operator")).ThenNothing("is in a watchdog drill");
-        Site().As(A).And(OlderWitness).Commands(Order).ThenNothing("needs version 0.3.0");
         Site().Commands(new DrillHost(B, "operator")).ThenNothing("run actorha fence drill rainbowdash --watchdog");
         TheSite().As(W).Commands(Order).ThenNothing("has no watchdog");
     }

@@ -6,6 +6,7 @@ namespace ActorHa.Core.Tests;
 public sealed class WatchdogFeedTests
 {
     private static readonly WatchdogConfig Dog = new("/dev/watchdog0", Sec(10), false, true);
+    private static readonly WatchdogReport Live = new(WatchdogCondition.Live, Sec(10), "iTCO_wdt") { Identity = "iTCO_wdt" };
 
     private static void WithDog(World.Site.Builder b)
     {
@@ -16,9 +17,11 @@ public sealed class WatchdogFeedTests
     private static EngineBench Armed()
     {
         var line = new JournalLine().Add(B, Configures(WithDog));
-        foreach (var e in new Event[] { Joins(A), Admits(A), Joins(B), Admits(B), new WatchdogArmed(B, I(1), Sec(10), Sec(6), "") }) line.Add(A, e);
+        var armed = new WatchdogArmed(B, I(1), Sec(10), Sec(6), "") { OtherHosts = [A] };
+        Event[] past = [Joins(A), Admits(A), Joins(B), Admits(B), .. PassesWatchdogDrill(B), armed];
+        foreach (var e in past) line.Add(A, e);
         var bench = new EngineBench(line, B);
-        return bench.Hear(new WatchdogReported(new(WatchdogCondition.Live, Sec(10), "iTCO_wdt"))).Quorate().Reads();
+        return bench.Hear(new WatchdogReported(Live)).Quorate().Reads();
     }
 
     private static WatchdogOrder Order(EngineBench bench) => Newest.TryGetValue(bench, out var o) ? o : throw new InvalidOperationException("no order yet");
@@ -68,7 +71,7 @@ public sealed class WatchdogFeedTests
         // The previous agent may have sent a promise that is not committed yet. Feeding without knowing it could break that promise.
         var line = new JournalLine().Add(B, Configures(WithDog));
         foreach (var e in new Event[] { Joins(A), Admits(A), Joins(B), Admits(B) }) line.Add(A, e);
-        var bench = Note(new EngineBench(line, B).Hear(new WatchdogReported(new(WatchdogCondition.Live, Sec(10), "iTCO_wdt"))).Quorate().Reads());
+        var bench = Note(new EngineBench(line, B).Hear(new WatchdogReported(Live)).Quorate().Reads());
         Assert.Equal((WatchdogMode.Leave, "the start of this agent is not recorded yet"), (Order(bench).Mode, Order(bench).Because));
         Assert.False(Order(bench).MayFeed(bench.Now));
         Note(bench.Commits());
@@ -184,11 +187,16 @@ public sealed class WatchdogFeedTests
     {
         // The VM was there before the watchdog was configured.
         var line = new JournalLine();
-        foreach (var e in new Event[] { Configures(), Joins(A), Admits(A), Joins(B), Admits(B), new AgentStarted(B, RunOf(B), ""), new VmAssigned(Mail, B, I(1), E(1)), Configures(WithDog, 2) }) line.Add(A, e);
+        Event[] past =
+        [
+            Configures(), Joins(A), Admits(A), Joins(B), Admits(B), new AgentStarted(B, RunOf(B), ""),
+            new VmAssigned(Mail, B, I(1), E(1)), Configures(WithDog, 2), .. PassesWatchdogDrill(B),
+        ];
+        foreach (var e in past) line.Add(A, e);
         var bench = new EngineBench(line, B).Quorate();
         Calm(Note(bench.Reads()));
         Assert.Equal(WatchdogMode.Hold, Order(bench).Mode);
-        Note(bench.Hear(new WatchdogReported(new(WatchdogCondition.Live, Sec(10), "iTCO_wdt"))));
+        Note(bench.Hear(new WatchdogReported(Live)));
         Assert.IsType<WatchdogArmed>(EngineBench.Entry(bench.Sent!).Events.Single());
         Assert.IsType<HoldWatchdog>(bench.Effects[0]);
         Assert.Equal(WatchdogMode.Feed, Order(bench).Mode);
@@ -202,7 +210,6 @@ public sealed class WatchdogFeedTests
     [InlineData(true)]
     public void Nothing_is_promised_on_a_report_from_before_the_last_release(bool wordWasOnItsWay)
     {
-        var live = new WatchdogReport(WatchdogCondition.Live, Sec(10), "iTCO_wdt");
         var bench = AtRest();
         var absent = new VmObservation(VmCondition.Absent, null, 0, 0, "", bench.Now);
         foreach (var vm in bench.Mind.State.Config.Vms.Keys)
@@ -212,13 +219,13 @@ public sealed class WatchdogFeedTests
             Calm(Note(bench.Hear(new VmStatusReported(vm, absent))));
         }
         Assert.Equal(WatchdogMode.Release, Order(bench).Mode);
-        if (wordWasOnItsWay) bench.Hear(new WatchdogReported(live));
+        if (wordWasOnItsWay) bench.Hear(new WatchdogReported(Live));
 
         Calm(Note(bench.Hear(new VmStatusReported(Mail, absent with { Condition = VmCondition.Unknown }))));
         Assert.Equal(WatchdogMode.Hold, Order(bench).Mode);
         Assert.Null(bench.Mind.State.Host(B).Watchdog);
 
-        Calm(Note(bench.Hear(new WatchdogReported(live with { Releases = Order(bench).Releases }))));
+        Calm(Note(bench.Hear(new WatchdogReported(Live with { Releases = Order(bench).Releases }))));
         Assert.NotNull(bench.Mind.State.Host(B).Watchdog);
     }
 
@@ -286,7 +293,7 @@ public sealed class WatchdogFeedTests
     {
         WatchdogOrder Now(Case c) => WatchdogFeed.Empty.Order(c.State, c.View, null);
         Assert.Equal(WatchdogMode.Release, Now(Case.TheSite(WithDog)).Mode);
-        Assert.Equal(WatchdogMode.Hold, Now(Case.TheSite(WithDog).And(OlderWitness).As(A)).Mode);
+        Assert.Equal(WatchdogMode.Hold, Now(Case.TheSite(WithDog).And(PassesWatchdogDrill(A)).As(A)).Mode);
         var promised = Case.TheSite(WithDog).And(new WatchdogArmed(B, I(1), Sec(10), Sec(6), ""));
         Assert.Equal(WatchdogMode.Feed, Now(promised).Mode);
         Assert.Equal(WatchdogMode.Release, Now(promised.As(B, life: 2)).Mode);

@@ -33,11 +33,9 @@ public sealed class WatchdogPermissionTests
         Assert.Null(Echoed(Echoes(Site(Armed).As(A, run: 2), B, sent: 999)).LastWrite);
 
     [Fact]
-    public void Beside_an_older_member_a_host_arms_on_the_old_terms_and_neither_echoes_nor_a_dispute_let_it_feed()
+    public void Under_an_arming_from_before_0_7_0_neither_echoes_nor_a_dispute_let_a_host_feed()
     {
-        var older = new AgentStarted(B, AgentRun.Of(new Version(0, 6, 0), "older"), "0.6.0");
-        var c = Drilled().And(older).As(A).Sees(v => v with { Watchdog = new(WatchdogCondition.Live, Sec(10), "") { Identity = "chip" } });
-        Assert.Empty(Assert.Single(c.Settle().OfType<WatchdogArmed>()).OtherHosts);
+        var c = Drilled().And(new WatchdogArmed(A, I(1), Sec(10), Sec(6), "")).As(A);
         Assert.Null(Echoed(Echoes(c, B, sent: 999)).LastWrite);
         Assert.Equal(WatchdogMode.Starve, OrderOf(Disputes(c)).Mode);
     }

@@ -73,12 +73,11 @@ public sealed partial class WatchdogRuleTests
     }
 
     [Theory]
-    [InlineData(true, false, 26.26)]
-    [InlineData(false, false, Wait)]
-    [InlineData(true, true, Wait)]
-    public void A_timeout_is_saved_only_if_the_device_stays_open_and_all_members_can_read_that(bool staysOpen, bool hasOlder, double wait)
+    [InlineData(true, 26.26)]
+    [InlineData(false, Wait)]
+    public void A_timeout_is_saved_only_if_the_device_stays_open(bool staysOpen, double wait)
     {
-        var site = hasOlder ? WithDogs().And(OlderWitness) : WithDogs().And(Arms(A) with { StaysOpen = !staysOpen });
+        var site = WithDogs().And(Arms(A) with { StaysOpen = !staysOpen });
         var c = site.As(A).Sees(v => v with { Watchdog = Live with { StaysOpen = staysOpen } });
         c.Settle();
         Assert.Equal(wait, c.State.Host(A).Watchdog!.Wait().TotalSeconds, precision: 2);

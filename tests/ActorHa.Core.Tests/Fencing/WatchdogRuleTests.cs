@@ -22,6 +22,13 @@ public sealed partial class WatchdogRuleTests
     private static ClusterState Drilled(ClusterState s, MemberName host, int set = 10, int within = 10, double measured = 10) =>
         s.With(host, h => h with { WatchdogDrilled = new(new(Dog.Device, "iTCO_wdt", Sec(set), Sec(within), h.Macs), Sec(measured), 1) });
 
+    private static Case WithThirdHost()
+    {
+        var (c, third) = (WithDogs(), new MemberName("twilight"));
+        var config = c.State.Config with { Hosts = c.State.Config.Hosts.Add(third, c.State.Config.Hosts[A]) };
+        return c.And(new ConfigurationApplied(2, "sha2", "text 2", config, "operator"), Joins(third), Admits(third));
+    }
+
     private static Case Undrilled(bool two = false) => TheSite(b =>
     {
         foreach (var host in b.Hosts.Keys.ToList()) b.Hosts[host] = b.Hosts[host] with { Watchdog = Dog };
@@ -40,8 +47,8 @@ public sealed partial class WatchdogRuleTests
     public void An_append_that_is_sent_again_gives_the_right_to_feed_from_its_first_sending()
     {
         var line = new JournalLine().Add(B, Configures(b => b.Hosts[A] = b.Hosts[A] with { Watchdog = Dog }));
-        var armed = Arms(A) with { OtherHosts = [] };
-        foreach (var e in new Event[] { Joins(A), Admits(A), new AgentStarted(A, RunOf(A), "1"), armed }) line.Add(B, e);
+        Event[] past = [Joins(A), Admits(A), Joins(B), Admits(B), new AgentStarted(A, RunOf(A), "1"), .. PassesWatchdogDrill(A), Arms(A)];
+        foreach (var e in past) line.Add(B, e);
         var bench = new EngineBench(line, A).Quorate().Reads();
         if (bench.Sent is not null) bench.Commits();
         bench.Hear(new CommandReceived(1, new WantVm(Mail, false, "operator")), 3);
@@ -64,14 +71,15 @@ public sealed partial class WatchdogRuleTests
     }
 
     [Fact]
-    public void Beside_an_older_member_an_unarmed_host_takes_and_starts_nothing_and_says_why()
+    public void An_unarmed_host_takes_and_starts_nothing_and_says_why()
     {
-        var free = WithDogs().And(OlderWitness).And(new VmReleased(Mail, E(1), false)).And(Asks(A, W)).And(Fenced(A)).Sees(A, Verdict.PoweredOff);
+        var free = WithDogs().And(new StandbyBegan(A, "operator"), new VmReleased(Mail, E(1), false));
         Assert.DoesNotContain(free.Settle(), e => e is VmAssigned or VmStarting);
         free.Decides().ThenNothing("rainbowdash takes and starts no VM yet: the watchdog of rainbowdash is not armed");
         free.Sees(v => v with { Watchdog = new(WatchdogCondition.Failed, default, "there is no /dev/watchdog0") })
-            .Decides().ThenNothing("rainbowdash cannot be fenced by its watchdog: there is no /dev/watchdog0");
-        free.Sees(v => v with { Watchdog = Live }).AndMine(Arms(B) with { OtherHosts = [] })
+            .Decides().ThenRecords<WatchdogSuspended>()
+            .ThenSays("rainbowdash cannot be fenced by its watchdog: there is no /dev/watchdog0");
+        free.Sees(v => v with { Watchdog = Live }).AndMine(Arms(B))
             .Decides().ThenRecords<VmAssigned>().ThenRecords<VmStarting>();
         free.Sees(v => v with { Watchdog = WatchdogReport.Closed }).Decides().ThenNothing("the watchdog of rainbowdash is not fed");
     }
@@ -250,7 +258,7 @@ public sealed partial class WatchdogRuleTests
     [Fact]
     public void The_watchdog_is_needed_for_vms_that_are_or_may_be_here_or_would_come()
     {
-        Case Empty() => WithDogs().And(OlderWitness).And(new VmReleased(Mail, E(1), false)).Sees(v => v with { Stopping = true });
+        Case Empty() => WithDogs().And(new VmReleased(Mail, E(1), false)).Sees(v => v with { Stopping = true });
         static bool Needed(Case c) => WatchdogArming.Needed(c.State, c.View);
         Assert.False(Needed(Empty()));
         Assert.True(Needed(Empty().And(new VmAssigned(Mail, B, I(1), E(9)))));
@@ -258,9 +266,11 @@ public sealed partial class WatchdogRuleTests
         Assert.False(Needed(Empty().And(new VmStrayFound(Mail, A, I(1), RunOf(A), 7))));
         Assert.False(Needed(Empty().And(new VmStrayFound(Mail, B, I(1), RunOf(B), 7)).And(Joins(B, 2))));
         // Another host is closed: its VMs may come, but neither to an agent that stops nor to a host that is not admitted.
-        Assert.True(Needed(WithDogs().And(OlderWitness).And(Asks(A, B))));
-        Assert.False(Needed(WithDogs().And(OlderWitness).And(Asks(A, B)).Sees(v => v with { Stopping = true })));
-        Assert.False(Needed(WithDogs().And(OlderWitness).And(Joins(B, 2)).And(Asks(A, W))));
+        Assert.True(Needed(WithThirdHost().And(Asks(A, B))));
+        Assert.False(Needed(WithThirdHost().And(Asks(A, B)).Sees(v => v with { Stopping = true })));
+        Assert.False(Needed(WithThirdHost().And(Joins(B, 2)).And(Asks(A, W))));
+        // Without a third host, no other could take them from here.
+        Assert.False(Needed(WithDogs().And(Asks(A, B))));
     }
 
     [Fact]

@@ -30,9 +30,6 @@ public sealed class UnmanagedGuestTests
     }
 
     [Fact]
-    public void Beside_an_older_member_nothing_is_recorded() => Assert.Empty(Listing(SiteOf("libvirt").And(OlderWitness), Web).Settle());
-
-    [Fact]
     public void A_thousand_unmanaged_guests_take_several_entries()
     {
         var c = Listing(

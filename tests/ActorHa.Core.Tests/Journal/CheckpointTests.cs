@@ -28,10 +28,6 @@ public sealed class CheckpointTests
         Assert.Null(Taken(Due().Sees(v => v with { Peers = v.Peers.Clear() })));
 
     [Fact]
-    public void No_checkpoint_is_taken_beside_a_member_that_cannot_read_it() =>
-        Assert.Null(Taken(Due().And(OlderWitness).With(s => s with { Needs = null })));
-
-    [Fact]
     public void A_checkpoint_waits_for_a_failover_but_not_for_a_fence_that_cannot_be_proven()
     {
         var c = Due().And(Asks(B, A));

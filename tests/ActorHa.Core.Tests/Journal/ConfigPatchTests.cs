@@ -19,14 +19,6 @@ public sealed class ConfigPatchTests
     }
 
     [Fact]
-    public void Beside_an_older_member_the_whole_configuration_is_stored()
-    {
-        var before = Case.TheSite().And(Large(2, priority: 1), OlderWitness).State;
-        var whole = Large(3, priority: 2);
-        Assert.Same(whole, Assert.Single(ConfigPatch.Shorten(before, [whole])));
-    }
-
-    [Fact]
     public void Any_text_is_made_of_any_other_and_no_patch_throws()
     {
         string[] parts = ["a", "b\n", "}", "\r\n", "\n", "\U0001F600", "priority = 1\n", ""];

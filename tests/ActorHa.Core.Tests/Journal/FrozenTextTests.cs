@@ -3,7 +3,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>Text that is also data. Do not reword it: old journals, older members or older CLIs depend on its exact bytes.</summary>
+/// <summary>Text that is also data. Do not reword it: old journals and members of the previous release depend on its exact bytes.</summary>
 public sealed class FrozenTextTests
 {
     private const string Op = "operator";
@@ -22,15 +22,6 @@ public sealed class FrozenTextTests
     {
         var state = Drilling(out _).And(new PowerOnEnded(B, false, "timeout")).State;
         Assert.Equal("it could not be switched on: timeout", state.Host(B).Drill!.Fault);
-    }
-
-    /// <summary>CLIs up to 0.2.0 find the entry by its command, and parse their exit code from the start of its sentence.</summary>
-    [Fact]
-    public void The_end_of_a_drill_keeps_its_command_and_prefix()
-    {
-        var ended = Drilling(out var request).And(new FenceWithdrawn(request, B, B)).Decides().Findings.Next!;
-        Assert.Equal("drill-ended", ended.Rule);
-        Assert.StartsWith("drill of rainbowdash: failed: ", ended.Because, StringComparison.Ordinal);
     }
 
     /// <summary>

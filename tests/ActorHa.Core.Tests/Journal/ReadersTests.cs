@@ -105,19 +105,43 @@ public sealed class ReadersTests
             Case.TheSite().And(new AgentStarted(A, a, ""), new AgentStarted(B, b, ""), new AgentStarted(W, w, ""));
 
         Assert.Null(Readers.WhyNot(Site(later, later, later).State, sang));
-        Assert.True(Site(later, later, later).State.AllRead(new VmSang(Mail)));
         Assert.Equal("VmSang needs version 7.1.0 on every member, and witness runs 7.0.9: start each in that version first",
             Readers.WhyNot(Site(later, later, before).State, sang));
-        Assert.False(Site(later, later, before).State.AllRead(new VmSteady(Mail, E(1)), new VmSang(Mail)));
-        Assert.True(Site(later, later, before).State.AllRead(new VmSteady(Mail, E(1)), new VmSpoke(Mail)));
+        Assert.Null(Readers.WhyNot(Site(later, later, before).State, SchemaAdditions.In(new VmSpoke(Mail))));
         Assert.Contains("applejack runs 0.1.0, witness runs 7.0.9", Readers.WhyNot(Site(Old, later, before).State, sang));
         // A downgrade counts like a member that was never upgraded.
         Assert.NotNull(Readers.WhyNot(Site(later, later, later).And(new AgentStarted(W, Old, "")).State, sang));
     }
 
     [Fact]
-    public void A_member_that_has_never_started_may_be_of_any_version() =>
-        Assert.Contains("witness has not started yet", Readers.WhyNot(With(W, null).State, [new("cluster.choir", Readers.Today)]));
+    public void What_this_release_adds_waits_for_a_member_of_the_previous_one()
+    {
+        var c = Case.TheSite().And(Starts(W, Readers.Previous));
+        Assert.False(c.State.AllRunThisRelease());
+        Assert.Equal(
+            $"cluster.choir needs version {Readers.Today} on every member, and witness runs {Readers.Previous}: "
+            + "start each in that version first",
+            Readers.WhyNot(c.State, [new("cluster.choir", Readers.Today)]));
+
+        c.And(Starts(W, Readers.Today));
+        Assert.True(c.State.AllRunThisRelease());
+        Assert.Null(Readers.WhyNot(c.State, [new("cluster.choir", Readers.Today)]));
+    }
+
+    [Fact]
+    public void A_member_that_has_never_joined_holds_nothing_back()
+    {
+        Assert.True(With(W, null).State.AllRunThisRelease());
+        Assert.Null(Readers.WhyNot(With(W, null).State, [new("cluster.choir", Readers.Today)]));
+    }
+
+    [Fact]
+    public void A_member_that_was_removed_holds_nothing_back() =>
+        Assert.True(With(A, Old).And(Configures(site => site.Hosts.Remove(A), 2)).State.AllRunThisRelease());
+
+    [Fact]
+    public void What_the_previous_release_reads_waits_for_nobody() =>
+        Assert.Null(Readers.WhyNot(With(W, Old).State, [new("cluster.choir", Readers.Previous)]));
 
     /// <summary>Else no new site could begin with a new key: agents start when there is a configuration.</summary>
     [Fact]
@@ -130,8 +154,8 @@ public sealed class ReadersTests
     {
         var c = With(W, null).And(new VmSang(Mail)).And(new VmSteady(Mail, E(1)));
         Assert.Equal(new Version(7, 1, 0), c.State.Needs);
-        Assert.True(c.State.AllRead(new VmSang(Mail)));
-        Assert.False(c.State.AllRead(new VmSpoke(Mail) { Tone = "loud" }));
+        Assert.Null(Readers.WhyNot(c.State, SchemaAdditions.In(new VmSang(Mail))));
+        Assert.NotNull(Readers.WhyNot(c.State, SchemaAdditions.In(new VmSpoke(Mail) { Tone = "loud" })));
         Assert.Equal("sung; no member can go back to a version before 7.1.0 from here on",
             Readers.Because("sung", Case.TheSite().State, c.State, oldest: new(7, 0, 0)));
         Assert.Equal("sung", Readers.Because("sung", Case.TheSite().State, c.State, oldest: new(7, 1, 0)));
@@ -141,16 +165,16 @@ public sealed class ReadersTests
     [Fact]
     public void A_rule_that_would_record_something_new_waits_and_blocks_no_other()
     {
-        var c = With(A, Old);
+        var c = Case.TheSite().And(Starts(A, Readers.Previous));
         var findings = ClusterDecider.Decide(c.State, c.View,
         [
             ((_, _, _) => Decision.Record("sing", "mail sings", new VmSang(Mail)), Modes.All),
-            ((s, _, _) => s.AllRead(new VmSpoke(Mail, Sec(1)))
+            ((s, _, _) => s.AllRunThisRelease()
                 ? Decision.Record("speak", "in the new way", new VmSpoke(Mail, Sec(1)))
                 : Decision.Record("speak", "in the old way", new VmSpoke(Mail)), Modes.All),
         ]);
         Assert.Equal("in the old way", findings.Next?.Because);
-        Assert.StartsWith("rule \"sing\" waits: VmSang needs version 7.1.0 on every member, and applejack runs 0.1.0",
+        Assert.StartsWith($"rule \"sing\" waits: VmSang needs version 7.1.0 on every member, and applejack runs {Readers.Previous}",
             Assert.Single(findings.Refusals).Because);
     }
 
@@ -159,11 +183,12 @@ public sealed class ReadersTests
     {
         var config = World.Site.Config(b => b.Policies = b.Policies with { MaxFences = 9 });
         var apply = new ApplyConfig("text 2", "sha2", config, 1, "operator") { NewKeys = [new("cluster.choir", Readers.Today)] };
-        With(W, Old).Commands(apply).ThenNothing($"cluster.choir needs version {Readers.Today} on every member, and witness runs 0.1.0");
-        With(W, Old).Commands(apply with { NewKeys = [] }).ThenRecords<ConfigurationApplied>();
+        var mixed = Case.TheSite().And(Starts(W, Readers.Previous));
+        mixed.Commands(apply).ThenNothing($"cluster.choir needs version {Readers.Today} on every member, and witness runs");
+        mixed.Commands(apply with { NewKeys = [] }).ThenRecords<ConfigurationApplied>();
         Case.TheSite().Commands(apply).ThenRecords<ConfigurationApplied>();
         // Whoever is missing for good, or was misspelt and never came, must not keep the configuration from being mended.
-        With(W, Old).Commands(apply with { Config = config with { Witnesses = [new("pinkiepie")] } }).ThenRecords<ConfigurationApplied>();
+        mixed.Commands(apply with { Config = config with { Witnesses = [new("pinkiepie")] } }).ThenRecords<ConfigurationApplied>();
         With(W, null).Commands(apply).ThenRecords<ConfigurationApplied>();
     }
 

@@ -82,7 +82,7 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_25_a_stop_that_an_older_member_has_recorded_does_not_keep_a_replica_young()
+    public void Rule_25_a_stop_that_0_6_0_has_recorded_does_not_keep_a_replica_young()
     {
         var c = Replicated(ReplicaOf(100))
             .And(new VmWanted(Mail, false, "ann"), new VmReleased(Mail, E(1), false))
@@ -91,18 +91,6 @@ public sealed partial class KernelRules
         Looks(c, ReplicaOf(710)).Settle();
 
         Assert.Equal(ReplicaUse.Move, c.State.Vm(Mail).Replication!.On(B).Report!.Use);
-    }
-
-    [Fact]
-    public void Rule_25_a_stop_that_an_older_member_has_recorded_ends_when_people_may_run_the_vm()
-    {
-        var c = Replicated(ReplicaOf(100))
-            .And(new VmWanted(Mail, false, "ann"), new VmReleased(Mail, E(1), false), new VmWritesStopped(Mail, new(I(1), Noon)))
-            .And(new MaintenanceBegan("ann", null));
-
-        c.Settle();
-
-        Assert.Null(c.State.Vm(Mail).Replication!.Stopped);
     }
 
     [Theory]

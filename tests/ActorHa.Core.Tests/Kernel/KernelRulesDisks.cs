@@ -71,13 +71,17 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_21_beside_an_older_member_such_files_are_refused_and_a_plain_rename_is_not()
+    public void Rule_21_a_removed_vm_without_a_record_of_its_disks_keeps_other_vms_from_getting_a_disk()
     {
-        var c = TwoDisks().And(OlderWitness);
-        c.Commands(HandsOver(c)).ThenNothing("is running, and the file takes a disk from it");
-        c.After(Renames(c)).And(new VmReleased(Mail, E(1), false)).Runs(Post, B, 5);
-        c.Commands(RenamesBack(c)).ThenNothing("the file gives mail a disk that post may still write to");
-        Assert.True(c.State.Needs < new Version(0, 5, 0));
+        var c = TwoDisks();
+        // A journal from before 0.3.0 has no record of a removed VM's disks.
+        c.And(new ConfigurationApplied(c.State.ConfigNumber + 1, "sha", "text", Renames(c).Config, "operator"));
+        var file = FileWith(c, b =>
+        {
+            Defined("qemu", (Lists, "@one"))(b);
+            b.Vms.Remove(Mail);
+        });
+        c.Commands(file).ThenNothing("the file gives lists a disk that mail may still write to");
     }
 
     [Fact]

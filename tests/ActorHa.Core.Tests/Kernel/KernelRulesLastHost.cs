@@ -15,12 +15,11 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_27_no_recovery_on_a_witness_or_if_a_lost_member_would_not_understand_it()
+    public void Rule_27_no_recovery_on_a_witness()
     {
         static string? WhyNot(Case c) => LastHost.WhyNot(c.State, c.View);
         Assert.Null(WhyNot(TheSite().As(B)));
         Assert.Contains("not a host", WhyNot(TheSite().As(W)));
-        Assert.Contains("0.5.0", WhyNot(TheSite().And(OlderWitness).As(B)));
     }
 
     [Fact]

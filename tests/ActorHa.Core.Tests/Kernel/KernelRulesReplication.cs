@@ -128,13 +128,6 @@ public sealed partial class KernelRules
     [Fact]
     public void Rule_25_a_newer_snapshot_alone_is_no_entry() => Assert.Empty(Looks(Replicated(ReplicaOf(100)), ReplicaOf(1)).Settle());
 
-    [Fact]
-    public void Rule_25_no_bound_is_applied_beside_a_member_of_an_older_version()
-    {
-        var c = Case.TheSite().And(new AgentStarted(W, AgentRun.Of(new Version(0, 3, 0), "older"), "0.3.0"));
-        c.Commands(FileWith(c, Bounded)).ThenNothing("max-data-loss");
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

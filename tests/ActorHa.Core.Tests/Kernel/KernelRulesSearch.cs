@@ -23,10 +23,6 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_20_beside_an_older_member_maintenance_ends_as_it_did() => Assert.Null(
-        TheSite().And(OlderWitness, new MaintenanceBegan("operator", null)).After(new SetMaintenance(false, null, "operator")).State.Needs);
-
-    [Fact]
     public void Rule_20_a_crash_is_restarted_at_once_and_a_possible_migration_is_not()
     {
         var ended = TheSite().As(A).Sees(Mail, VmCondition.Ended, 1);

@@ -10,8 +10,6 @@ public sealed partial class KernelRules
 
     private static VmReplication ReplicationOf(Case c) => c.State.Vm(Mail).Replication!;
 
-    private static Case BesideAnOlderMember(Case c) => c.And(new AgentStarted(W, AgentRun.Of(new Version(0, 4, 0), "older"), "0.4.0"));
-
     private static ApplyConfig WithoutMail(Case c) => FileWith(c, b => b.Vms.Remove(Mail)) with { Release = [Mail] };
 
     /// <summary>The cluster is stopped, and applejack has sent the last writes of mail.</summary>
@@ -157,21 +155,13 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_25_a_member_of_the_last_version_holds_up_no_failover()
+    public void Rule_25_members_of_the_previous_release_hold_up_no_failover()
     {
-        var c = SourceLost(BesideAnOlderMember(Replicated(ReplicaOf(100))));
+        var c = SourceLost(Replicated(ReplicaOf(100)).And(Starts(A, Readers.Previous), Starts(W, Readers.Previous)));
         Assert.Equal(ReplicationAction.TakeOver, Assert.Single(Steps(c)).Action);
         var events = Done(c, ReplicationAnswer.Done with { Snapshot = ReplicaOf(100).Snapshot }).Settle();
         Assert.Contains(events, e => e is VmStarting start && start.Vm == Mail);
         Assert.Contains(Looks(c, AtItsNewHome).Settle(), e => e is VmReplicaReported);
-    }
-
-    [Fact]
-    public void Rule_25_no_shutdown_waits_for_a_last_run_that_a_member_could_not_read()
-    {
-        var c = BesideAnOlderMember(Replicated(ReplicaOf(1)));
-        c.And(new ClusterStopBegan("ups", true, null), new VmReleased(Mail, E(1), false));
-        Assert.False(ZfsReplicaHosts.IsToSend(c.State, Mail, A));
     }
 
     [Fact]

@@ -19,8 +19,8 @@ internal static class Cast
 
     public static readonly HypervisorTask Backup = new(OperationKind.Backup, "ann", "task1");
 
-    /// <summary>A member that runs 0.2.0: nothing of 0.3.0 can be recorded.</summary>
-    public static readonly AgentStarted OlderWitness = new(W, AgentRun.Of(new Version(0, 2, 0), "older"), "0.2.0");
+    /// <summary>A member's agent starts in another version.</summary>
+    public static AgentStarted Starts(MemberName member, Version version) => new(member, AgentRun.Of(version, "other"), $"{version}");
 
     /// <summary>As in the simulated world: <c>@one@two</c> names two disks.</summary>
     public static DiskSet DisksOf(VmName vm, VmConfig config) =>
@@ -54,6 +54,15 @@ internal static class Cast
 
     public static HostJoined Joins(MemberName host, int life = 1, string canSleep = "") =>
         new(host, I(life), BootOf(host, life), [$"02:00:00:00:00:0{(host == A ? 1 : 2)}"], canSleep);
+
+    /// <summary>A host that has joined passes the drill of its watchdog, which has a timeout of 10 s.</summary>
+    public static Event[] PassesWatchdogDrill(MemberName host) =>
+    [
+        new WatchdogDrillBegan(host, I(1), W, RunOf(W), RunOf(host), "operator"),
+        new WatchdogLeftUnfed(host, new("/dev/watchdog0", "iTCO_wdt", Sec(10), Sec(10), Joins(host).Macs)),
+        new WatchdogDrillTimed(host, Sec(10)),
+        new WatchdogDrillEnded(host, WatchdogDrillOutcome.Passed),
+    ];
 
     public static HostAdmitted Admits(MemberName host, int life = 1) => new(host, I(life));
 

@@ -62,14 +62,6 @@ public sealed class LinkRuleTests
     }
 
     [Fact]
-    public void A_link_cannot_be_added_beside_an_older_member()
-    {
-        var add = new ApplyConfig("text 2", "sha2", Site().State.Config, null, "ann");
-        Case.TheSite().Commands(add).ThenRecords<ConfigurationApplied>();
-        Case.TheSite().And(OlderWitness).With(s => s with { Needs = null }).Commands(add).ThenNothing("0.4.0");
-    }
-
-    [Fact]
     public void An_isolated_host_is_no_target()
     {
         var c = Site().And(new HostIsolated(B, 0));

@@ -50,13 +50,6 @@ public sealed class GiveBackTests
     }
 
     [Fact]
-    public void A_release_is_refused_beside_an_older_member()
-    {
-        var c = Running().And(new AgentStarted(B, AgentRun.Of("0.3.0-old"), "0.3.0")).With(s => s with { Needs = null });
-        c.Commands(Release(c)).ThenNothing("needs version 0.4.0");
-    }
-
-    [Fact]
     public void A_host_that_is_declared_off_spares_a_released_vm_unless_that_came_before_the_release()
     {
         var c = Running();

@@ -14,7 +14,7 @@ public sealed class ModeCommandTests
         FileWith(c, Defined("proxmox") + (b => b.ObserveFirst = true)) with { NewKeys = [new("cluster.observe-first", new(0, 3, 0))] };
 
     [Fact]
-    public void The_first_configuration_begins_observe_mode_before_any_member_has_run_and_older_ones_cannot_read_that()
+    public void The_first_configuration_begins_observe_mode_before_any_member_has_run()
     {
         var c = Given();
         c.After(ObserveFirst(c));
@@ -106,11 +106,10 @@ public sealed class ModeCommandTests
     }
 
     [Fact]
-    public void The_vms_are_not_given_back_during_a_fence_a_move_or_beside_an_older_member()
+    public void The_vms_are_not_given_back_during_a_fence_or_a_move()
     {
         TheSite().And(Asks(A, B)).Commands(Unprotect).ThenNothing("applejack is being fenced");
         TheSite().After(new MoveVm(Mail, B, "ann")).Commands(Unprotect).ThenNothing("mail is being moved");
-        TheSite().And(OlderWitness).Commands(Unprotect).ThenNothing("witness runs 0.2.0");
         var migration = new HypervisorTask(OperationKind.Migration, "ann", "task");
         SiteOf("libvirt").And(new VmOperationBegan(Mail, A, I(1), migration)).Commands(Unprotect).ThenNothing("mail is in");
     }

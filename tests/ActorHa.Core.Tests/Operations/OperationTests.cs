@@ -48,10 +48,9 @@ public sealed class OperationTests
         SiteOf("proxmox").Commands(new RequestStart(Mail, Start)).ThenNothing("mail is on applejack");
 
     [Fact]
-    public void A_start_is_refused_during_a_search_beside_an_older_member_and_without_memory()
+    public void A_start_is_refused_during_a_search_and_without_memory()
     {
         Stopped().And(new VmSearchBegan(Mail, false)).Commands(new RequestStart(Mail, Start)).ThenNothing("to search for it");
-        Stopped().And(OlderWitness).Commands(new RequestStart(Mail, Start)).ThenNothing("not all members run version 0.3.0");
         Stopped().And(new VmReleased(Lists, E(2), false), new VmReleased(Tickets, E(3), false)).Runs(Lists, B, 5).Runs(Tickets, B, 6)
             .Commands(new RequestStart(Mail, Start)).ThenNothing("mail needs 96 MiB, rainbowdash has 32");
     }
@@ -82,10 +81,6 @@ public sealed class OperationTests
     [Fact]
     public void A_host_that_is_being_shut_down_stops_nothing_for_good() =>
         EndedBy(SiteOf("proxmox").And(new HostLeaving(A, I(1))), Stop).Decides().ThenRecords<VmExited>().ThenRecordsNo<VmWanted>();
-
-    [Fact]
-    public void Beside_an_older_member_a_stop_is_undone_as_before() =>
-        EndedBy(SiteOf("proxmox").And(OlderWitness), Stop).Decides().ThenRecords<VmFailed>().ThenRecords<VmStarting>();
 
     [Fact]
     public void During_an_operation_an_end_is_no_failure_and_nothing_is_started()
@@ -163,14 +158,6 @@ public sealed class OperationTests
     [Fact]
     public void An_operation_that_takes_unusually_long_is_an_alarm() =>
         InBackup().Later(13 * 3600).Decides().ThenSays("a backup by ann has been running for more than", alarm: true);
-
-    [Fact]
-    public void Beside_an_older_member_a_move_is_offline_or_refused()
-    {
-        var c = SiteOf("qemu").And(OlderWitness);
-        c.Commands(new MoveVm(Mail, B, "operator") { Mode = MoveMode.PreferLive }).ThenBecause("offline: ").ThenRecordsNo<VmMovePlanned>();
-        c.Commands(new MoveVm(Mail, B, "operator") { Mode = MoveMode.Live }).ThenNothing("mail cannot be moved live");
-    }
 
     [Fact]
     public void A_stop_of_an_earlier_agent_process_causes_one_search_before_the_start()

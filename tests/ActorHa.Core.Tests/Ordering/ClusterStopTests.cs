@@ -18,11 +18,8 @@ public sealed class ClusterStopTests
     }
 
     [Fact]
-    public void A_cluster_stop_is_refused_in_maintenance_and_beside_an_older_member()
-    {
+    public void A_cluster_stop_is_refused_in_maintenance() =>
         TheSite().And(new MaintenanceBegan("bob", null)).Commands(Stop).ThenNothing("maintenance, set by bob");
-        TheSite().And(OlderWitness).Commands(Stop).ThenNothing("witness runs 0.2.0");
-    }
 
     [Fact]
     public void A_host_that_falls_silent_with_its_VMs_is_not_fenced()

@@ -37,10 +37,4 @@ public sealed class HostCapacityTests
         var c = Crowded();
         Assert.Equal([Lists, Mail, Tickets], Foresight.WithoutRoom(c.State, c.View, A).Order());
     }
-
-    [Fact]
-    public void Beside_an_older_member_a_guest_is_recorded_without_its_memory() => Case.TheSite()
-        .And(new AgentStarted(W, AgentRun.Of(new Version(0, 4, 0), "older"), "0.4.0"))
-        .Sees(v => v with { Listed = new([Large], v.Now) })
-        .Decides().ThenRecords<InventoryChanged>(changed => changed.Changed is [{ IsRunning: true, MemoryMb: 0 }]);
 }

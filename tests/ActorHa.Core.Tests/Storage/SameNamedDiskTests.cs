@@ -85,15 +85,4 @@ public sealed class SameNamedDiskTests
         c.After(FileWith(c, Defined("libvirt", (Mail, "@other"), (Lists, $"@{Disk}"))));
         Assert.Null(c.State.Vm(Lists).Storage);
     }
-
-    [Fact]
-    public void Beside_an_older_member_a_vm_keeps_a_disk_that_may_be_local()
-    {
-        var anonymous = new VmStorage(A, [], DiskSet.Empty) { Doubts = [new(Disk, "has no ID", Remedy: null)] };
-        var c = Site().And(new VmStorageRecorded(Mail, anonymous));
-        var file = FileWith(c, site => site.Vms.Remove(Mail));
-        c.Commands(file).ThenRecords<ConfigurationApplied>();
-        c.And(new AgentStarted(W, AgentRun.Of(new Version("0.7.0"), "old"), "0.7.0"));
-        c.Commands(file).ThenNothing("first upgrade all members");
-    }
 }

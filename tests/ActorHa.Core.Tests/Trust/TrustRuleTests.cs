@@ -76,9 +76,8 @@ public sealed class TrustRuleTests
     }
 
     [Fact]
-    public void A_rotation_needs_the_new_version_everywhere_and_works_in_every_mode()
+    public void A_rotation_works_in_every_mode()
     {
-        Case.TheSite().And(OlderWitness).As(A).Commands(new RotateSecrets(null, "ann")).ThenNothing("needs version 0.4.0");
         foreach (var mode in new Event[] { new MaintenanceBegan("", null), new ProtectionEnded(""), new ClusterStopBegan("", true, null) })
             As(Signed().And(mode), A).Commands(new RotateSecrets(null, "ann")).ThenRecords<RotationRequested>();
     }

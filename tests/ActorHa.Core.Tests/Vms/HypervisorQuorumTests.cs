@@ -57,12 +57,7 @@ public sealed class HypervisorQuorumTests
         Assert.False(StaysOff(WithoutQuorum(WitnessAfter(DeviceVote.Lowered)).Sees(B, Verdict.PoweredOff)));
 
     [Fact]
-    public void Other_hypervisors_and_older_survivors_delay_nothing()
-    {
-        Assert.False(StaysOff(Fence(Case.TheSite())));
-        var older = AgentRun.Of(new Version(0, 5, 0), "older");
-        Assert.False(StaysOff(Fence(Proxmox()).As(W).With(s => s with { Agents = s.Agents.SetItem(B, older) })));
-    }
+    public void Other_hypervisors_delay_nothing() => Assert.False(StaysOff(Fence(Case.TheSite())));
 
     [Fact]
     public void The_survivor_records_each_change_once()

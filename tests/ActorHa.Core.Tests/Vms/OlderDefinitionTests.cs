@@ -30,11 +30,9 @@ public sealed class OlderDefinitionTests
         Assert.Null(site.State.Vm(Mail).StartedWith);
     }
 
-    /// <summary>A member of 0.1.0 would turn read-only at a word that it does not know.</summary>
     [Fact]
-    public void Nothing_is_noted_among_members_of_an_earlier_version_or_where_no_definition_changes()
+    public void Nothing_is_noted_where_no_definition_changes()
     {
-        Assert.False(Apply(TheSite().And(new AgentStarted(W, new AgentRun("before"), "0.1.0")), "-m 128").NotesOlder);
         var site = TheSite();
         Assert.False(Apply(site, site.State.Config.Vms[Mail].Definition).NotesOlder);
     }

@@ -106,15 +106,6 @@ public sealed class RetryRuleTests
         GivenUp().Later(60).And(new VmWanted(Mail, false, "operator")).Decides().ThenRecordsNo<VmTriedAgain>();
     }
 
-    /// <summary>A member of 0.1.0 would turn read-only at a word that it does not know.</summary>
-    [Fact]
-    public void Beside_members_of_an_earlier_version_a_retry_is_recorded_in_their_format()
-    {
-        var mixed = GivenUp().And(new AgentStarted(W, new AgentRun("before"), "0.1.0"));
-        mixed.Later(60).Decides().ThenRecordsNo<VmTriedAgain>().ThenRecordsNo<VmWanted>();
-        mixed.Later(560).Decides().ThenRecordsNo<VmTriedAgain>().ThenRecords<VmWanted>(e => e.Vm == Mail && e.Running);
-    }
-
     /// <summary>mail failed on applejack, then on rainbowdash; applejack looks.</summary>
     private static Case GivenUp(int tries = 0)
     {

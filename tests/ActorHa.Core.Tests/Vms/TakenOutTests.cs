@@ -17,15 +17,6 @@ public sealed class TakenOutTests
         c.Later(2).Decides().ThenSays("mail was killed on applejack, but its process is still there", alarm: true);
     }
 
-    /// <summary>A member of 0.1.0 would turn read-only at a word that it does not know.</summary>
-    [Fact]
-    public void Among_members_of_an_earlier_version_a_vm_has_the_usual_time()
-    {
-        var c = Applies(TheSite().And(new AgentStarted(W, new AgentRun("before"), "0.1.0")));
-        Assert.Null(c.State.Needs);
-        Assert.Equal((VmMode.Stop, Sec(60)), Stops(c));
-    }
-
     [Fact]
     public void A_removed_vms_memory_is_in_use_until_it_has_ended()
     {

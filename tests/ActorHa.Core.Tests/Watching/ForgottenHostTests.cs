@@ -34,9 +34,9 @@ public sealed class ForgottenHostTests
     }
 
     [Fact]
-    public void A_host_of_an_older_version_is_forgotten_only_when_it_is_added_again()
+    public void A_host_that_was_removed_before_0_5_0_is_forgotten_when_it_is_added_again()
     {
-        var c = Removed(Case.TheSite().And(new AgentStarted(B, AgentRun.Of(new Version(0, 4, 0), "older"), "0.4.0")));
+        var c = Case.TheSite().As(A).And(Configures(site => site.Hosts.Remove(B), 2));
         Assert.Equal(I(1), c.State.Host(B).Joined);
 
         c.Commands(FileWith(c, _ => { })).ThenRecords<HostForgotten>();

@@ -20,10 +20,6 @@ public sealed class HostProcessorTests
         Assert.Equal(why, offered.WhyNotOn(HostProcessor.Of(CpuInfo(model, flags))));
     }
 
-    [Fact]
-    public void The_digest_for_older_members_stays_the_same() =>
-        Assert.Equal("GenuineIntel model 6 85, features f807a60f", HostProcessor.DigestOf(CpuInfo(85, Flags)));
-
     private static string CpuInfo(int model, string flags) =>
         $"vendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t\t: {model}\nmodel name\t: Xeon\nflags\t\t: {flags}\n\nmodel\t\t: 1\n";
 }

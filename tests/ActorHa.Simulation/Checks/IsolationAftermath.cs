@@ -60,8 +60,6 @@ internal sealed class IsolationAftermath(WorldModel world, Fault fault, Liveness
 
     private bool IsToComeBack(SimMember host)
     {
-        // While a member has never started, the request has the form of 0.4.0, which counts as an operator's (docs/network.md).
-        if (world.Audit.Exempt(Exemption.MemberOfUnknownVersion, !State.AllHave(Feature.FenceReasons))) return false;
         var policies = State.Config.Policies;
         return policies.PowerOnAfterFence == PowerOnPolicy.On && State.Host(host.Name).Fences < policies.MaxFences;
     }

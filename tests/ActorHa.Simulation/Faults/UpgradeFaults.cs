@@ -9,9 +9,6 @@ namespace ActorHa.Simulation;
 /// </summary>
 public static class UpgradeFaults
 {
-    /// <summary>The release before this one.</summary>
-    public static readonly Version Previous = new(0, 8, 0);
-
     /// <summary>The package is installed, and the agent is restarted in order.</summary>
     public static readonly FaultKind Kind = new("the older member is upgraded", "upgrade", 0, Whom.Member, (world, member, _) =>
     {

@@ -79,7 +79,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>It has the settings that <c>actorha init</c> writes, and with Proxmox VE a QDevice.</summary>
     public bool IsNewSite { get; init; }
 
-    /// <summary>The number of the member that begins with <see cref="UpgradeFaults.Previous"/>; null = none does.</summary>
+    /// <summary>The number of the member that begins with <see cref="Readers.Previous"/>; null = none does.</summary>
     public int? OlderMember { get; init; }
 
     /// <summary>Its first fence level.</summary>
@@ -118,8 +118,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>The configuration.</summary>
     public ClusterConfig Config() => Site.Config(b =>
     {
-        // An older member could not read the settings that today's init writes.
-        (b.IsNewSite, b.Devices) = (IsNewSite && OlderMember is null, Devices);
+        (b.IsNewSite, b.Devices) = (IsNewSite, Devices);
         b.Vms.Clear();
         for (var i = 0; i < Vms; i++)
             b.Vms[new($"vm{i}")] = Site.Builder.Vm(100 - (i * 5), 64, HostsOf(i)) with
@@ -135,7 +134,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
             };
         var room = Roomy ? Vms : Math.Max(2, Vms * 12 / (10 * Size.Count));
         foreach (var host in b.Hosts.Keys.ToList()) b.Hosts[host] = b.Hosts[host] with { MemoryMb = 64 * room };
-        var givesWritesUp = ReplicationFaults.GuestsOf(Storage) > 0 && OlderMember is null && StartsAtOnce % 2 == 0;
+        var givesWritesUp = ReplicationFaults.GuestsOf(Storage) > 0 && StartsAtOnce % 2 == 0;
         if (givesWritesUp) b.Policies = b.Policies with { UnsentWrites = UnsentWritesPolicy.KeepIfRoom };
         b.Policies = b.Policies with { MaxFences = MaxFences, FenceWhenAgentLost = FenceWhenAgentLost, Shutdown = Shutdown, StartsAtOnce = StartsAtOnce, PowerOnAfterFence = PowerOn };
         b.Policies = b.Policies with { WitnessFences = WitnessFences };
@@ -162,7 +161,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
         if (Protected == Protected.CanSleep)
             foreach (var m in world.Members.Where(m => m.IsHost)) world.CanSleep.Add(m.Name);
         foreach (var spare in world.Hosts.TakeLast(Spares)) spare.IsInstalled = false;
-        if (OlderMember is { } older) world.Members[older].InstalledVersion = UpgradeFaults.Previous;
+        if (OlderMember is { } older) world.Members[older].InstalledVersion = Readers.Previous;
         world.Chassis.Swapped = Protected == Protected.Swapped;
         world.UseDevices(Devices);
         world.Corosync.IsUsed = world.Corosync.HasQDevice = IsNewSite && People is null && Operations == "proxmox";

@@ -64,7 +64,7 @@ public static class DirectedLimitsOfGuests
             HandMigration.Begin(w, A(w), B(w), Vm0, TimeSpan.FromSeconds(0.1), MigrationEnd.HalfSucceeds, marked: false);
             In(w, 0.2, () => A(w).Machine.PowerOff(fence: false));
         }, 15),
-        new("maintenance ends without a search, because the witness has never started", w =>
+        new("maintenance ends with a search, though the witness has never started", w =>
         {
             A(w).Command(new SetMaintenance(true, null, Person));
             In(w, 1, () => Kill(A(w), Vm0));

@@ -25,7 +25,7 @@ internal sealed class ChosenCopyAudit(WorldModel world) : GuaranteeAudit(world, 
     public void Executes(SimMachine machine, SimProcess process, bool isOurs)
     {
         var host = World.Member(machine.Name);
-        if (!_choices.Remove(process.Vm, out var choice) || !isOurs || !choice.IsBinding || choice.Host == host) return;
+        if (!_choices.Remove(process.Vm, out var choice) || !isOurs || choice.Host == host) return;
         if (HasOtherData(process, host, choice.Host))
             Breach($"{process.Vm} starts on the copy of {host.Name}, though an operator has chosen that of {choice.Host.Name}");
     }
@@ -57,10 +57,9 @@ internal sealed class ChosenCopyAudit(WorldModel world) : GuaranteeAudit(world, 
     {
         var words = entry.Because.Split(' ', ',');
         var (vm, host, _) = _commands.First(one => words.Contains(one.Vm.Value) && words.Contains(one.Host.Value));
-        var isBinding = World.Members.All(member => member.AgentVersion >= Readers.Today);
-        if (isBinding && IsKnownToLackADisk(s, vm, World.Member(host)))
+        if (IsKnownToLackADisk(s, vm, World.Member(host)))
             Audit.Breach("I6", $"the copy of {vm} on {host} is chosen, though that host lacks one of its disks");
-        _choices[vm] = new(World.Member(host), s.Config.Vms[vm].Definition, isBinding);
+        _choices[vm] = new(World.Member(host), s.Config.Vms[vm].Definition);
     }
 
     /// <summary>A host reports on its replica only while the configuration is on the source.</summary>
@@ -87,6 +86,5 @@ internal sealed class ChosenCopyAudit(WorldModel world) : GuaranteeAudit(world, 
 
     /// <param name="Host">The host with the chosen copy.</param>
     /// <param name="Definition">The VM's definition at that time.</param>
-    /// <param name="IsBinding">All members had today's version. Older ones keep a choice only in some cases.</param>
-    private sealed record Choice(SimMember Host, string Definition, bool IsBinding);
+    private sealed record Choice(SimMember Host, string Definition);
 }

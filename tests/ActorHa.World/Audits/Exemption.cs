@@ -36,7 +36,6 @@ public sealed class Exemption
     public static Exemption DepartureNotSeen { get; } = new(Unseen);
     public static Exemption NewVmOnUnreadableHost { get; } = new(Unseen);
     public static Exemption FailoverWithoutSearch { get; } = new(Unseen);
-    public static Exemption MemberOfUnknownVersion { get; } = new(Unseen);
     public static Exemption DiskChangeNotSeen { get; } = new(Unseen);
     public static Exemption WritesNotYetSeen { get; } = new(Unseen);
     public static Exemption SendersClockAhead { get; } = new(Unseen);

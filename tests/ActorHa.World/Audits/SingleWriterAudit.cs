@@ -44,7 +44,7 @@ internal sealed class SingleWriterAudit(WorldModel world) : GuaranteeAudit(world
     /// <summary>A migration by hand has succeeded: the cluster must learn where the VM is before any start.</summary>
     public void Migrated(SimMember source, SimProcess from, SimMember target, SimProcess to)
     {
-        if (!Responsibility.IsTheOwners(State, source.Name, from) || !CanSearch(State)) return;
+        if (!Responsibility.IsTheOwners(State, source.Name, from)) return;
         // The world also lets a guest migrate to a host without a network, which no real one can.
         var isReachable = World.Hosts.All(host => host == target || World.Network.Linked(host, target));
         _toFind.Add(new(to.Vm, target, to.Pid, State.Vm(to.Vm).Owner) { OutlastsItsSource = isReachable && World.HasOtherStarters(to.Vm) });
@@ -55,7 +55,7 @@ internal sealed class SingleWriterAudit(WorldModel world) : GuaranteeAudit(world
         _toFind.RemoveAll(copy => !copy.Exists(s) || Exempt(Exemption.FailoverWithoutSearch, copy.NeedsNoSearch(s)));
         switch (e)
         {
-            case MaintenanceEnded or ProtectionBegan when CanSearch(s): ExpectSearches(s); break;
+            case MaintenanceEnded or ProtectionBegan: ExpectSearches(s); break;
             case VmStrayFound stray: _strays.Add((stray.Vm, stray.Host, stray.Pid, entry.Index)); break;
             case VmStartGranted grant: _permittedAt[grant.Vm] = Now; break;
             case VmStarting start:
@@ -78,8 +78,6 @@ internal sealed class SingleWriterAudit(WorldModel world) : GuaranteeAudit(world
         if (Exempt(Exemption.LostEntries, _toFind.Count > 0)) _toFind.Clear();
         _unreported.UnionWith(World.Members.SelectMany(member => member.Machine.Processes).Select(process => process.Guest));
     }
-
-    private bool CanSearch(ClusterState s) => !Exempt(Exemption.MemberOfUnknownVersion, !s.AllHave(Feature.Searches));
 
     private void ExpectSearches(ClusterState s) => _toFind.AddRange(
         from host in World.Members

@@ -7,8 +7,14 @@ internal sealed class VersionAudit(WorldModel world) : GuaranteeAudit(world, "ve
 {
     internal override void OnEvent(ClusterState s, SimMember by, JournalEntry entry, Event e)
     {
-        foreach (var member in World.Members.Where(member => member.AgentVersion < Readers.Today && member.IsConfigured))
+        foreach (var member in World.Members.Where(IsToRead))
             foreach (var addition in SchemaAdditions.In(e).Where(addition => addition.Since > member.AgentVersion))
                 Breach($"{entry.Who} writes {addition.Name}, which {member.Name} cannot read with version {member.AgentVersion}");
     }
+
+    /// <summary>A member of the previous release may return with it. An older one is upgraded before its agent starts again.</summary>
+    private static bool IsToRead(SimMember member) =>
+        member.IsConfigured
+        && member.AgentVersion < Readers.Today
+        && (member.AgentVersion >= Readers.Previous || member.Mind is not null);
 }

@@ -122,7 +122,7 @@ public sealed class Player
             case "disk": _world.Journal.SlowDisk(w.Member, w.Seconds(2)); break;
             case "quota": _world.Journal.Room.Fill(w.Member, w.Number(2) / 100); break;
             case "older-version": _world.Journal.Outdate(w.Member); break;
-            case "installed": w.Member.InstalledVersion = Version.Parse(w[2]); break;
+            case "installed": w.Member.InstalledVersion = Release(w[2]); break;
             case "config": Apply(w); break;
             case "put-back" when w.Count > 2: _world.Time.After(w.Seconds(2), _world.Journal.StandIn((int)w.Number(1))!); break;
             case "put-back": _world.Journal.StandIn((int)w.Number(1)); break;
@@ -198,6 +198,13 @@ public sealed class Player
         if (!_showsBoot) _told = _world.Story.Count;
     }
 
+    private static Version Release(string word) => word switch
+    {
+        "this" => Readers.Today,
+        "previous" => Readers.Previous,
+        _ => Version.Parse(word),
+    };
+
     private SiteSize SizeOf(ScenarioLine w)
     {
         if (_world.Time.Now != default) throw new StoryException($"\"{w.Line}\" must come first");
@@ -213,7 +220,7 @@ public sealed class Player
     {
         var host = _world.Journal.State.Host(called.Name);
         var life = host.Joined.Next();
-        var started = new AgentStarted(called.Name, AgentRun.Of("0.1.0-elsewhere"), "0.1.0");
+        var started = new AgentStarted(called.Name, AgentRun.Of(Readers.Previous, "elsewhere"), $"{Readers.Previous}");
         if (!called.IsHost)
         {
             _world.Journal.Plant(called, $"the agent of {called.Name} started", started);

@@ -136,7 +136,9 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
             if (result.Failure is null) PutAway(copy, inPlace, isCopied);
             var isGivenUp = result is { Failure: null, Copied: not CopyOutcome.NothingWritten } && !isCopied && step.Aside is not null;
             if (isGivenUp) replication.Audit.Discarded(copy, inPlace);
-            answer(result);
+            // As in KeptZfsCopies, a disk that was renamed is a copy.
+            var isRenamed = result.Copied == CopyOutcome.NothingWritten && _pool.Kept.ContainsKey(copy);
+            answer(isRenamed ? ReplicationAnswer.Done : result);
         }
     }
 

@@ -23,11 +23,13 @@ internal static class BackupCommand
             throw new BadRequestException(Terminal.Plain($"{file} is not a regular file"));
         var config = await call.Agent.GetAsync<ConfigDto>(ApiContract.ConfigEffective, call.Cancel);
         if (config.Number == 0) throw new BadRequestException("no configuration has been applied yet: there is nothing to save");
+        var guests = await call.Agent.GetAsync<List<SavedGuestDto>>(ApiContract.ConfigGuests, call.Cancel);
+        var users = await call.Agent.GetAsync<List<DashboardUserCommand>>(ApiContract.ConfigUsers, call.Cancel);
         List<(string Name, string Text)> parts =
         [
             ("cluster.conf", ConfigVersionHeader.Without(config.Text)),
-            .. await ListAsync<SavedGuestDto>(call, ApiContract.ConfigGuests, BackupGuestsFile.Name, "say which guests run"),
-            .. await ListAsync<DashboardUserCommand>(call, ApiContract.ConfigUsers, BackupFile.Users, "hold the dashboard's users"),
+            (BackupGuestsFile.Name, BackupFile.Print(guests)),
+            (BackupFile.Users, BackupFile.Print(users)),
             .. OfThisMember(call),
         ];
         try
@@ -58,18 +60,5 @@ internal static class BackupCommand
             ("members", string.Concat(addresses.Select(address => $"{address}\n"))),
             .. settings.Secrets.Select(secret => (Path.GetFileName(secret.Key), $"{secret.Value.RevealText()}\n")),
         ];
-    }
-
-    private static async Task<(string Name, string Text)[]> ListAsync<T>(CommandContext call, string path, string name, string purpose)
-    {
-        try
-        {
-            return [(name, BackupFile.Print(await call.Agent.GetAsync<List<T>>(path, call.Cancel)))];
-        }
-        catch (BadRequestException)
-        {
-            await call.Terminal.Error.WriteLineAsync($"actorha: the agent has an older version, so the backup does not {purpose}");
-            return [];
-        }
     }
 }

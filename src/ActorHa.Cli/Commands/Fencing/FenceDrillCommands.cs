@@ -46,18 +46,11 @@ internal static class FenceDrillCommands
             {
                 index = entry.Index;
                 await tell(entry.Because);
-                if ((entry.Drill ?? ResultOfOlderAgent(entry)) is { } result && result.Host == host)
-                    return entry with { Drill = result };
+                if (entry.Drill?.Host == host) return entry;
             }
         }
         return null;
     }
-
-    /// <summary>An agent before 0.3.0 gives the result only as a sentence: "drill of HOST: GRADE: details".</summary>
-    private static DrillResultDto? ResultOfOlderAgent(HistoryEntryDto entry) =>
-        entry.Command == "drill-ended" && entry.Because.Split(": ") is [var subject, var grade, ..]
-            ? new DrillResultDto(subject.Split(' ')[^1], grade)
-            : null;
 
     private static Task TellAsync(CommandContext call, long began, string because) =>
         call.Terminal.Out.WriteLineAsync(Terminal.Plain($"{call.Terminal.Clock.GetElapsedTime(began).TotalSeconds,6:0.0} s  {because}"));

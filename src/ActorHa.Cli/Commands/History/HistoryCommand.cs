@@ -90,7 +90,7 @@ internal static class HistoryCommand
                     continue;
                 }
                 Print(call.Terminal, page, evidence, json);
-                if (page.Next is not null || page.Entries.Count > 0) place = HistorySelection.PlaceBehind(page);
+                place = HistorySelection.PlaceBehind(page);
             }
         }
         catch (OperationCanceledException) when (call.Cancel.IsCancellationRequested)
@@ -99,13 +99,8 @@ internal static class HistoryCommand
         }
     }
 
-    private static async Task<HistoryDto> AskAsync(CommandContext call, HistorySelection selection, int limit, string place)
-    {
-        var page = await call.Agent.GetAsync<HistoryDto>(selection.Question(limit, place), call.Cancel);
-        return selection.Chooses && !page.Chosen
-            ? throw new NoAnswerException("the running agent is older than this program and cannot filter entries: restart it")
-            : page;
-    }
+    private static Task<HistoryDto> AskAsync(CommandContext call, HistorySelection selection, int limit, string place) =>
+        call.Agent.GetAsync<HistoryDto>(selection.Question(limit, place), call.Cancel);
 
     private static void Print(Terminal terminal, HistoryDto page, bool evidence, bool json)
     {

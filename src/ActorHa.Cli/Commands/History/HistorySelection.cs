@@ -28,12 +28,8 @@ internal sealed record HistorySelection(int? Limit, string? Vm, string? Host, st
         return question.ToString();
     }
 
-    /// <summary>The query parameter for the next page. An older agent can page only by index.</summary>
-    public static string PlaceBehind(HistoryDto page)
-    {
-        if (page.Next is { } next) return $"behind={next}&";
-        return $"after={(page.Entries.Count > 0 ? page.Entries[^1].Index : page.LastIndex)}&";
-    }
+    /// <summary>The query parameter for the next page.</summary>
+    public static string PlaceBehind(HistoryDto page) => $"behind={page.Next}&";
 
     private static string? Format(DateTimeOffset? at) =>
         at?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);

@@ -76,7 +76,7 @@ internal static class HookCommands
         {
             var settings = new HookSettings(hook.Driver, own.List, own.Permits, call.Agent.Socket, call.Terminal.Program);
             var others = hosts.ToDictionary(host => host, host => reports.GetValueOrDefault(host)?.Of(hook.Driver));
-            if (others.Values.All(there => there?.Storage is not null)) hook.MoveToLocalStorage(settings);
+            if (others.Values.All(there => there is not null)) hook.MoveToLocalStorage(settings);
             var without = hosts.Where(host => others[host] is not { Installed: true } there || !hook.IsSameAs(there.Storage));
             return hook.On(settings, [.. without]);
         });

@@ -15,9 +15,9 @@ internal static class WatchdogArming
         var failure = v.Watchdog.Condition == WatchdogCondition.Failed ? v.Watchdog.Detail : null;
         if (failure is not null) no.Alarm(AlarmKind.Watchdog, v.Self.Value, $"{v.Self} cannot be fenced by its watchdog: {failure}");
         var isWanted = !v.Stopping && HasOrExpectsVms(s, v);
-        if (isWanted && s.AllHave(Feature.WatchdogSuspension) && (WhyUseless(s, v) ?? failure) is { } why) return Suspend(s, v, why);
+        if (isWanted && (WhyUseless(s, v) ?? failure) is { } why) return Suspend(s, v, why);
         if (me.Watchdog is { } promise) return Review(s, v, config, promise, no);
-        if (!isWanted || failure is not null) return null;
+        if (!isWanted) return null;
         if (v.Watchdog.Condition != WatchdogCondition.Live) return no.Say(v.Self.Value, $"the watchdog of {v.Self} is being opened");
 
         var terms = WatchdogTerms.Of(s, v, config);
@@ -29,7 +29,7 @@ internal static class WatchdogArming
     public static bool Needed(ClusterState s, View v)
     {
         if (s.Host(v.Self).IsInWatchdogDrill && s.Maintenance is null) return true;
-        return HasOrExpectsVms(s, v) && !(s.AllHave(Feature.WatchdogSuspension) && WhyUseless(s, v) is not null);
+        return HasOrExpectsVms(s, v) && WhyUseless(s, v) is null;
     }
 
     /// <summary>Why a reset of this host could bring no failover, or would follow an everyday event; null = neither.</summary>

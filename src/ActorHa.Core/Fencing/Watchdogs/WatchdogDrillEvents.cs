@@ -87,7 +87,7 @@ public sealed record WatchdogDrillTimed(MemberName Host, TimeSpan SilentAfter) :
 
 /// <summary>
 /// The host has outlived its timer, which may count twice. The drill begins again with half the timeout, and the timer is no proof unless
-/// it passes that. An older agent would arm such a timer with the whole timeout, and is kept out by this event.
+/// it passes that.
 /// </summary>
 [Since("0.8.0")]
 public sealed record WatchdogDrillRepeated(MemberName Host) : Event

@@ -98,7 +98,7 @@ internal static class WatchdogDrillRules
         if (v.Watchdog.Condition == WatchdogCondition.Failed) return Abort(v.Self, v.Watchdog.Detail);
         if (VmProcesses.AnyHere(s, v)) return Abort(v.Self, "a VM may be running on it");
         if (WhyNeeded(s, v, v.Self) is { } needed) return Abort(v.Self, needed);
-        if (drill.Timer is { } unfed) return v.SinceLearned(drill.Unfed) > Limit(unfed) ? Late(s, v.Self, unfed) : null;
+        if (drill.Timer is { } unfed) return v.SinceLearned(drill.Unfed) > Limit(unfed) ? Late(v.Self, unfed) : null;
         if (v.Watchdog.Condition != WatchdogCondition.Live) return null;
         // A report from before the repetition names the whole timeout. A reset after twice the half would then pass for one expiry.
         if (!IsSetAsOrdered(s, v)) return null;
@@ -122,7 +122,7 @@ internal static class WatchdogDrillRules
         if (drill.Timer is not { } timer) return null;
         var (peer, unfed) = (v.Peer(host), v.Learned.Of(drill.Unfed, v.Now));
         // Also after a silence, which was then only the network's.
-        if (peer.HeardAt - unfed > Limit(timer)) return Late(s, host, timer);
+        if (peer.HeardAt - unfed > Limit(timer)) return Late(host, timer);
         if (drill.SilentAfter is not null || !HasFallenSilent(v, peer, unfed + Limit(timer))) return null;
         // An entry that was learned late, or heartbeats that were missed, would make the time seem shorter.
         if (v.LateAt > v.Learned.Of(drill.Index, v.Now) || !(v.HearsSince <= unfed))
@@ -161,15 +161,14 @@ internal static class WatchdogDrillRules
     private static TimeSpan Limit(DrilledTimer timer) => (timer.ResetsWithin * (1 + WatchdogTiming.Drift)) + LaterBy;
 
     /// <summary>The host has outlived its timer. That fails the drill, unless the timer may count twice.</summary>
-    private static Decision Late(ClusterState s, MemberName host, DrilledTimer timer)
+    private static Decision Late(MemberName host, DrilledTimer timer)
     {
         var late = $"was still running {Limit(timer).TotalSeconds:0.0} s after its last feeding";
-        var repeated = new WatchdogDrillRepeated(host);
-        if (WatchdogExpiries.MayCountTwice(timer) && s.AllRead(repeated))
+        if (WatchdogExpiries.MayCountTwice(timer))
             return Decision.Record(
                 "watchdog-drill-repeated",
                 $"{host} {late}: its timer may count twice, so the drill begins again with half the timeout",
-                repeated);
+                new WatchdogDrillRepeated(host));
         return Decision.Record(
             "watchdog-drill-ended",
             $"watchdog drill of {host}: failed: it {late}; its watchdog is no proof until it passes a drill (actorha alarm watchdog)",

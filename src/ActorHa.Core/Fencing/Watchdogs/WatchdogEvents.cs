@@ -17,8 +17,8 @@ public sealed record ArmedWatchdog(Incarnation Incarnation, TimeSpan Timeout, Ti
     public bool StaysOpen { get; init; }
 
     /// <summary>
-    /// The only hosts that may give the proof. The host also feeds on their echoes, and while it disputes a request. Empty if a member was
-    /// older than 0.7.0: then any host may give the proof, and only writes permit feeding.
+    /// The only hosts that may give the proof. The host also feeds on their echoes, and while it disputes a request. Empty in an arming
+    /// that was recorded before 0.7.0: then any host may give the proof, and only writes permit feeding.
     /// </summary>
     [Since("0.7.0")]
     public ImmutableArray<MemberName> OtherHosts { get; init; } = [];
@@ -47,7 +47,7 @@ public sealed record SuspendedWatchdog(Incarnation Incarnation, string Reason);
 /// </summary>
 public sealed record WatchdogArmed(MemberName Host, Incarnation Incarnation, TimeSpan Timeout, TimeSpan FeedFor, string Detail) : Event
 {
-    /// <summary>See <see cref="WatchdogReport.StaysOpen"/>. It is not recorded while a member has an older version.</summary>
+    /// <summary>See <see cref="WatchdogReport.StaysOpen"/>.</summary>
     [Since("0.6.0")]
     public bool StaysOpen { get; init; }
 

@@ -11,12 +11,12 @@ internal static class WatchdogTerms
     {
         var hasLongerTimes = NeedsLongerTimes(s, v, config) && NewSiteSettings.AllowsOneLink(config);
         var feedFor = hasLongerTimes ? NewSiteSettings.FeedForWithOneLink : config.FeedTime(s.Config.Timers);
-        var armed = new WatchdogArmed(v.Self, s.Host(v.Self).Joined, v.Watchdog.Timeout, feedFor, v.Watchdog.Detail);
-        var shorter = armed with { StaysOpen = v.Watchdog.StaysOpen };
         var joined = s.Derived.Others(v.Self).Where(other => other.State.Joined > Incarnation.None);
-        var echoed = shorter with { OtherHosts = [.. joined.Select(other => other.Host)] };
-        if (s.AllRead(echoed)) return echoed;
-        return s.AllRead(shorter) ? shorter : armed;
+        return new(v.Self, s.Host(v.Self).Joined, v.Watchdog.Timeout, feedFor, v.Watchdog.Detail)
+        {
+            StaysOpen = v.Watchdog.StaysOpen,
+            OtherHosts = [.. joined.Select(other => other.Host)],
+        };
     }
 
     /// <summary>Why no terms fit the links that work; null = some do.</summary>

@@ -1,6 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
-
 namespace ActorHa.Drivers.Hypervisors.Migration;
 
 /// <summary>A host's processor. QEMU does not compare processors: a guest that loses an instruction crashes some time later.</summary>
@@ -30,13 +27,6 @@ internal sealed record HostProcessor(string Model, byte[] Features)
             if (flags.Contains(Known[i])) features[i / 8] |= (byte)(1 << (i % 8));
         var vendor = Values(cpuInfo, "vendor_id", "CPU implementer");
         return new($"{vendor} model {Values(cpuInfo, "cpu family", "model", "CPU part")}", features);
-    }
-
-    /// <summary>The model with a digest of all flags, which members before 0.6.0 compare.</summary>
-    internal static string DigestOf(string cpuInfo)
-    {
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(Values(cpuInfo, "flags", "Features")));
-        return $"{Of(cpuInfo).Model}, features {Convert.ToHexStringLower(hash)[..8]}";
     }
 
     /// <summary>What keeps a guest that uses this processor from another, after "the target"; null = nothing.</summary>

@@ -97,8 +97,8 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         if (check.Obstacle is { } why) return Impossible(why);
         var fingerprint = backend.UsesTunnel ? session.OpenTunnel().Fingerprint : "";
         var offer = new Offer(fingerprint, "", check.Machine);
-        if (check.NeedsSameProcessor && options.CpuInfo() is var own)
-            offer = offer with { Processor = HostProcessor.DigestOf(own), Cpu = HostProcessor.Of(own) };
+        if (check.NeedsSameProcessor && HostProcessor.Of(options.CpuInfo()) is var own)
+            offer = offer with { Processor = own.Model, Cpu = own };
         return new(MigrationOutcome.Done, JsonSerializer.Serialize(offer));
     }
 
@@ -120,13 +120,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         return new(MigrationOutcome.Done, JsonSerializer.Serialize(endpoint));
     }
 
-    private string? WhyOtherProcessor(Offer offer)
-    {
-        if (offer.Processor.Length == 0) return null;
-        if (offer.Cpu is { } source) return source.WhyNotOn(HostProcessor.Of(options.CpuInfo()));
-        var own = HostProcessor.DigestOf(options.CpuInfo());
-        return own == offer.Processor ? null : $"has another ({own} instead of {offer.Processor})";
-    }
+    private string? WhyOtherProcessor(Offer offer) => offer.Cpu?.WhyNotOn(HostProcessor.Of(options.CpuInfo()));
 
     private async Task<MigrationAnswer> SendAsync(VmName vm, MigrationOrder order, MigrationSession session, IMigrationBackend backend)
     {
@@ -233,14 +227,14 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     }
 
     /// <param name="Fingerprint">The fingerprint of the source's tunnel certificate; empty without a tunnel.</param>
-    /// <param name="Processor">The digest of the source's processor, if the guest uses that; otherwise empty.</param>
+    /// <param name="Processor">The model of <paramref name="Cpu"/>, or empty. A target of 0.8.0 skips its check if it is empty.</param>
     /// <param name="Machine">See <see cref="MigrationCheck.Machine"/>.</param>
-    /// <param name="Cpu">The same processor with its features; null from a member before 0.6.0.</param>
+    /// <param name="Cpu">The source's processor, if the guest uses that; otherwise null.</param>
     private sealed record Offer(string Fingerprint, string Processor, string Machine, HostProcessor? Cpu = null);
 
     /// <param name="Address">Where the target listens; empty = at all its addresses.</param>
     /// <param name="Port">The target's TCP port.</param>
     /// <param name="Fingerprint">The fingerprint of the target's tunnel certificate.</param>
-    /// <param name="ResumesDirectly">Whether the target supports <see cref="DirectResumeProtocol"/>. Members before 0.4.0 do not.</param>
+    /// <param name="ResumesDirectly">Whether the target supports <see cref="DirectResumeProtocol"/>.</param>
     private sealed record Endpoint(string Address, int Port, string Fingerprint, bool ResumesDirectly);
 }

@@ -11,7 +11,7 @@ internal sealed class DomainDefinitionRestorer(LibvirtOptions options, MemberNam
     /// <param name="vm">The former VM.</param>
     /// <param name="taken">This host's record of the domain, with the cluster's last definition.</param>
     /// <param name="given">
-    /// The journal's record of the release. Null beside older members: the domain is then defined where it was before, or runs.
+    /// The journal's record of the release. Null if it has none: the domain is then defined where it was before, or runs.
     /// </param>
     /// <exception cref="IOException">libvirt refuses, or does not answer.</exception>
     /// <exception cref="FormatException">The definition is no domain.</exception>
