@@ -3,12 +3,28 @@ namespace ActorHa.Core;
 /// <summary>The one answer to "does ActorHa power this host on by itself?", for the rules and for every view.</summary>
 internal static class AutomaticPowerOn
 {
-    /// <summary>Whether a policy wants the host powered on now. The conditions of any power-on apply as well.</summary>
-    public static bool IsDue(ClusterState s, View v, MemberName host) =>
-        IsDueByPolicy(s, v, host) || (IsFencedByDevice(s.Host(host)) && IsAwaitedByReplica(s, v, host));
+    /// <summary>Whether the host stays off and why, waits and for what, or is due.</summary>
+    public static PowerReturn Of(ClusterState s, View v, MemberName host)
+    {
+        var h = s.Host(host);
+        var isByPolicy = IsWantedByPolicy(s, v, host);
+        var isWanted = isByPolicy || (IsFencedByDevice(h) && IsAwaitedByReplica(s, v, host));
+        return Answer() with { IsWantedNow = isWanted, IsSwitchedOff = h.SwitchedOff is not null };
 
-    /// <summary>The same for <c>power-on-after-fence</c> alone.</summary>
-    public static bool IsDueByPolicy(ClusterState s, View v, MemberName host) => s.Config.Policies.PowerOnAfterFence switch
+        PowerReturn Answer()
+        {
+            if (!isWanted && !IsOwed(s, host)) return new PowerReturn.Unwanted(WhyUnwanted(s, h));
+            if (s.IsQuarantined(h)) return new PowerReturn.Quarantined(h.Fences);
+            if (!isWanted && AwaitsRestartOfSite(s, v, h)) return new PowerReturn.AwaitsRestartOfSite();
+            if (s.Maintenance is not null) return new PowerReturn.AwaitsEndOfMaintenance();
+            if (HypervisorQuorum.WhyNoAutomaticPowerOn(s, v, host) is { } vote) return new PowerReturn.AwaitsVote(vote);
+            if (!isWanted) return new PowerReturn.AwaitsDevice();
+            return new PowerReturn.Due(isByPolicy, SincePauseEnded(s, v, h));
+        }
+    }
+
+    /// <summary>Whether <c>power-on-after-fence</c> wants the host powered on now.</summary>
+    private static bool IsWantedByPolicy(ClusterState s, View v, MemberName host) => s.Config.Policies.PowerOnAfterFence switch
     {
         PowerOnPolicy.On => IsFencedByDevice(s.Host(host)),
         PowerOnPolicy.Restore => WasRunningByItsProof(s.Host(host)) || IsCutToBeUndone(s, v, host),
@@ -40,12 +56,35 @@ internal static class AutomaticPowerOn
     }
 
     /// <summary>A host that was shut down stays off until every other host has booted anew. Without a quorum, none has joined.</summary>
-    public static bool AwaitsRestartOfSite(ClusterState s, View v, HostState h)
+    private static bool AwaitsRestartOfSite(ClusterState s, View v, HostState h)
     {
         if (h.Cut?.BootsAtShutdown is not { } boots) return false;
 
         bool HasBootedAnew(MemberName other) => s.Host(other).Joined > boots[other] || (other == v.Self && s.Host(other).Boot != v.Boot);
         return !boots.Keys.Where(s.Config.Hosts.ContainsKey).All(HasBootedAnew);
+    }
+
+    private static string WhyUnwanted(ClusterState s, HostState h) => h switch
+    {
+        { Cut.BootsAtShutdown: not null } => "it was shut down",
+        { SwitchedOff.ByOperator: true } => "an operator has powered it off or shut it down",
+        _ when s.Config.Policies.PowerOnAfterFence == PowerOnPolicy.StayOff => "power-on-after-fence is stay-off",
+        { Cut.Found: Power.Off } => "it was off before ActorHa fenced it",
+        { SwitchedOff: not null } => "it is not known to have had power before its fence",
+        _ => "an operator has confirmed it as off, or no fence device has cut its power",
+    };
+
+    /// <summary>There is no pause before the first attempt; after that it doubles. The result is negative during the pause.</summary>
+    private static TimeSpan SincePauseEnded(ClusterState s, View v, HostState h)
+    {
+        var timers = s.Config.Timers;
+        var (tries, triedIndex) = h.SwitchedOff is { } off ? (off.Tries, off.TriedIndex) : (h.Cut!.Tries, h.Cut.TriedIndex);
+        var since = v.SinceLearned(triedIndex);
+        if (tries == 0) return since;
+
+        // The failure detector's "off" may be older than the last power-on.
+        if (h.Cut is { IsUndone: true }) return since - timers.RetryMost;
+        return since - TimeSpan.FromTicks(Math.Min(timers.RetryMost.Ticks, timers.RetryFirst.Ticks << Math.Clamp(tries - 1, 0, 20)));
     }
 
     /// <summary>Fenced by ActorHa rather than powered off by an operator, and not back yet.</summary>

@@ -126,57 +126,59 @@ internal static class PowerRules
     {
         foreach (var (host, h) in s.EachHost())
         {
-            if (h.Drill is not null || !AutomaticPowerOn.IsDue(s, v, host)) continue;
-            if (h.PowerOn is { } order && !(order.Executor == v.Self && order.Run != v.Run)
-                && v.SinceLearned(order.Index) < s.Config.Timers.TakeoverAfter * 4) continue;
-            if (s.Maintenance is not null) { no.Say(host.Value, $"{host} is not powered on: maintenance is on"); continue; }
-            if (s.IsQuarantined(h))
+            if (h.Drill is not null) continue;
+            var answer = AutomaticPowerOn.Of(s, v, host);
+            if (!answer.IsWantedNow || HasOpenOrder(s, v, h)) continue;
+
+            var decision = answer switch
             {
-                no.Alarm(
+                PowerReturn.Unwanted or PowerReturn.AwaitsRestartOfSite or PowerReturn.AwaitsDevice => null,
+                PowerReturn.Quarantined(var fences) when s.Maintenance is null => no.Alarm(
                     AlarmKind.Quarantine,
                     host.Value,
-                    $"{host} was fenced {h.Fences} times: it stays off until released (actorha host release {host})");
-                continue;
-            }
-            if ((WhyNot(s, v, host) ?? WhyNotYet(s, v, host)) is { } why) { no.Say(host.Value, why); continue; }
-            if (HypervisorQuorum.WhyNoAutomaticPowerOn(s, v, host) is { } vote) { no.Add(vote); continue; }
-            // The surviving host powers it on. The witness steps in if no host does.
-            var turn = v.IsHost ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter;
-            var waits = PendingPowerOff.MayCome(s, v with { Now = v.Now - turn }, host) || SincePauseEnded(s, v, h) < turn;
-            if (waits) { no.Say(host.Value, $"{host} will be powered on by policy: waiting"); continue; }
-            if (v.IsHost && !s.Host(v.Self).IsFit) continue;
-            return Decision.Record(
-                "power-on-again",
-                $"{host} was fenced and its failover is recorded: {v.Self} powers it on (policy)",
-                new PowerOnOrdered(host, v.Self, v.Run, PowerOnOrder.ByPolicy));
+                    $"{host} was fenced {fences} times: it stays off until released (actorha host release {host})"),
+                PowerReturn.Quarantined or PowerReturn.AwaitsEndOfMaintenance =>
+                    no.Say(host.Value, $"{host} is not powered on: maintenance is on"),
+                PowerReturn.AwaitsVote or PowerReturn.Due when (WhyNot(s, v, host) ?? WhyNotYet(s, v, host)) is { } why =>
+                    no.Say(host.Value, why),
+                PowerReturn.AwaitsVote(var vote) => no.Add(vote),
+                PowerReturn.Due due => OrderInTurn(s, v, host, due, no),
+            };
+            if (decision is not null) return decision;
         }
         return null;
+    }
+
+    /// <summary>Whether a recent order is still to be executed. One of this member's previous agent is not.</summary>
+    private static bool HasOpenOrder(ClusterState s, View v, HostState h)
+    {
+        if (h.PowerOn is not { } order) return false;
+        var isOfPreviousAgent = order.Executor == v.Self && order.Run != v.Run;
+        return !isOfPreviousAgent && v.SinceLearned(order.Index) < s.Config.Timers.TakeoverAfter * 4;
+    }
+
+    /// <summary>The surviving host powers it on. The witness steps in if no host does.</summary>
+    private static Decision? OrderInTurn(ClusterState s, View v, MemberName host, PowerReturn.Due due, Refusals no)
+    {
+        var turn = v.IsHost ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter;
+        var waits = PendingPowerOff.MayCome(s, v with { Now = v.Now - turn }, host) || due.SincePauseEnded < turn;
+        if (waits) return no.Say(host.Value, $"{host} will be powered on by policy: waiting");
+        if (v.IsHost && !s.Host(v.Self).IsFit) return null;
+        return Decision.Record(
+            "power-on-again",
+            $"{host} was fenced and its failover is recorded: {v.Self} powers it on (policy)",
+            new PowerOnOrdered(host, v.Self, v.Run, PowerOnOrder.ByPolicy));
     }
 
     /// <summary>Hosts that the policy powers on without quorum, because quorum may never return without them.</summary>
     public static IEnumerable<MemberName> AgainWithoutQuorum(ClusterState s, View v) =>
         from host in s.Hosts.Keys
-        where AutomaticPowerOn.IsDueByPolicy(s, v, host)
-        where s.Maintenance is null && !s.IsQuarantined(s.Host(host))
+        where AutomaticPowerOn.Of(s, v, host) is PowerReturn.Due { IsByPolicy: true }
         where IsDue(v, host) && WhyNotWithoutQuorum(s, v, host) is null
-        where HypervisorQuorum.WhyNoAutomaticPowerOn(s, v, host) is null
         select host;
 
     /// <summary>The first attempt is immediate. Each later one waits until the time without quorum has doubled.</summary>
     private static bool IsDue(View v, MemberName host) => !v.OnWithoutQuorum.TryGetValue(host, out var on)
         || (v.Fencers.GetValueOrDefault(host) is { Outcome: FencerOutcome.LevelFailed } report && report.Switch == on.Number
             && v.Now - (v.NotQuorateSince ?? v.Now) >= WithoutQuorumAfter * Math.Pow(2, Math.Min(-on.Number, 10)));
-
-    /// <summary>There is no pause before the first attempt; after that it doubles. The result is negative during the pause.</summary>
-    private static TimeSpan SincePauseEnded(ClusterState s, View v, HostState h)
-    {
-        var timers = s.Config.Timers;
-        var (tries, triedIndex) = h.SwitchedOff is { } off ? (off.Tries, off.TriedIndex) : (h.Cut!.Tries, h.Cut.TriedIndex);
-        var since = v.SinceLearned(triedIndex);
-        if (tries == 0) return since;
-
-        // The failure detector's "off" may be older than the last power-on.
-        if (h.Cut is { IsUndone: true }) return since - timers.RetryMost;
-        return since - TimeSpan.FromTicks(Math.Min(timers.RetryMost.Ticks, timers.RetryFirst.Ticks << Math.Clamp(tries - 1, 0, 20)));
-    }
 }
