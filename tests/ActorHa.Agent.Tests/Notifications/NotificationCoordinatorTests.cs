@@ -126,7 +126,8 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
         late.Coordinator.Restore([new(new("alarm/no-tolerance/w", "no-tolerance", "w is silent", Lasts: true), _time.GetUtcNow(), 1)]);
         bench.Start(late.Name, services: late.Coordinator);
         await bench.TogetherAsync(All);
-        await TurnTogetherAsync(bench, [.. members, late], turns: 10);
+        // An alarm ends on the word of a member that has run for a minute, and half a minute after that.
+        await TurnTogetherAsync(bench, [.. members, late], turns: 20);
         Assert.Equal(NotificationKind.End, Assert.Single(_sent).Kind);
     }
 
