@@ -313,8 +313,7 @@ public sealed class SimJournal(WorldModel world)
             world.Audit.Breach("I6", $"{sent.Member.Name} writes ({entry.Because}) into a restored journal, of which it has seen more");
             return AppendFate.Conflict;
         }
-        // The checks look at whole configurations.
-        entry = entry with { Events = [.. entry.Events.Select(e => e is ConfigurationApplied c ? ConfigPatch.Expand(State, c)! : e)] };
+        entry = entry with { Events = [.. entry.Events.Select(e => e is ConfigurationApplied c ? Whole(c) : e)] };
         _entries.Add(new(sent.Bytes, sent.Next, entry, world.Time.Now));
         var before = State;
         State = State.Evolve(entry);
@@ -338,6 +337,9 @@ public sealed class SimJournal(WorldModel world)
 
     /// <inheritdoc cref="SimJournalLeader.Serves"/>
     internal bool Serves(SimMember client) => Leader.Serves(client);
+
+    /// <summary>The checks look at whole configurations. The patch stays, because it enters <see cref="ClusterState.Needs"/>.</summary>
+    private ConfigurationApplied Whole(ConfigurationApplied applied) => ConfigPatch.Expand(State, applied)! with { Patch = applied.Patch };
 
     /// <summary>An entry as it is stored, and what its bytes say.</summary>
     private sealed record Committed(byte[] Bytes, JournalHead Head, JournalEntry Entry, Instant At);
