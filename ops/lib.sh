@@ -75,7 +75,7 @@ package_of() {
     chromium) echo 'chromium fonts-liberation' ;;
     corosync | corosync-qdevice | corosync-qnetd) echo "$1" ;;
     debootstrap | lintian | git | redfishtool) echo "$1" ;;
-    qemu-aarch64-static) echo qemu-user-static ;;
+    qemu-aarch64-static | qemu-x86_64-static) echo qemu-user-static ;;
     podman) echo 'podman runc' ;;
     wirefilter) echo vde2 ;;
     ansible-playbook) echo ansible-core ;;
