@@ -61,7 +61,7 @@ public sealed class LabDaemon : IDisposable
         new("devices", () => _devices = new Devices.LabDevices(_site, _paths).Start(Blades, _simulator?.Faults ?? new()),
             () => Task.WhenAll(_devices.Select(device => device.DisposeAsync().AsTask()))),
         new("watchdogs", () => _watchdogs = new WatchdogBoard(_hosts, _paths, Say), async () => await (_watchdogs?.DisposeAsync() ?? default)),
-        new("referee", () => _court = new RefereeService(_paths, _site.UnwatchedDisks),
+        new("referee", () => _court = new RefereeService(_paths, _site.UnwatchedDisks, ControlGroup.Of(_site.Name)),
             async () => await (_court?.DisposeAsync() ?? default)),
     ];
 

@@ -11,14 +11,16 @@ public sealed class RefereeService : IAsyncDisposable
 {
     private readonly LabPaths _paths;
     private readonly SerialRecorder _serial;
-    private readonly ProcessSampler _processes = new(TimeSpan.FromMilliseconds(50));
+    private readonly ProcessSampler _processes;
     private readonly Dictionary<string, DiskSampler> _disks;
 
     /// <summary>Begins to look.</summary>
     /// <param name="paths">The lab's files.</param>
     /// <param name="unwatchedDisks">See <see cref="SiteDescription.UnwatchedDisks"/>.</param>
-    public RefereeService(LabPaths paths, IEnumerable<string> unwatchedDisks)
+    /// <param name="group">The lab's control group. Another lab, or a real site, may have guests of the same names.</param>
+    public RefereeService(LabPaths paths, IEnumerable<string> unwatchedDisks, ControlGroup group)
     {
+        _processes = new(TimeSpan.FromMilliseconds(50), group: Path.GetFileName(group.Path));
         _paths = paths;
         _serial = new SerialRecorder(paths.Dir);
         foreach (var vm in SiteFiles.Vms) _serial.Listen(vm);

@@ -20,6 +20,7 @@ public sealed partial class ProcessSampler : IAsyncDisposable
     private const int SeldomScans = 10, GuestsPerScan = 50;
     private readonly TimeSpan _interval;
     private readonly string _table;
+    private readonly string? _group;
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<int, ProcessLife> _alive = [];
     private readonly Dictionary<int, double> _others = [];
@@ -32,8 +33,10 @@ public sealed partial class ProcessSampler : IAsyncDisposable
     /// <summary>Begins to scan.</summary>
     /// <param name="interval">Time between two scans; 25 ms by default.</param>
     /// <param name="table">Where the process table is.</param>
-    public ProcessSampler(TimeSpan? interval = null, string table = "/proc")
+    /// <param name="group">The name of a lab's control group, outside of which no process counts; null for the whole machine.</param>
+    public ProcessSampler(TimeSpan? interval = null, string table = "/proc", string? group = null)
     {
+        _group = group;
         _table = table;
         _interval = interval ?? TimeSpan.FromMilliseconds(25);
         _running = Task.Run(RunAsync);
@@ -131,10 +134,11 @@ public sealed partial class ProcessSampler : IAsyncDisposable
             if (!words.Contains("qemu", StringComparison.Ordinal) || Daemons.IsOnTheWay(_table, pid, words.Split('\0'))) return null;
             var line = words.Replace('\0', ' ');
             if (Value(Vm().Match(line)) is not { } vm || Value(Host().Match(line)) is not { } host) return null;
+            var groups = File.ReadAllText($"{_table}/{pid}/cgroup");
+            if (_group is not null && !groups.Contains($"/{_group}/", StringComparison.Ordinal)) return null;
             var isIncoming = line.Contains(" -incoming ", StringComparison.Ordinal);
             // libvirt gives the target of a migration the source's arguments.
-            if (isIncoming && File.Exists($"{_table}/{pid}/cgroup"))
-                host = Value(LabHost().Match(File.ReadAllText($"{_table}/{pid}/cgroup"))) ?? host;
+            if (isIncoming) host = Value(LabHost().Match(groups)) ?? host;
             return long.TryParse(Value(Number().Match(line)), out var epoch) ? new(vm, host, epoch, pid, 0, 0, null, isIncoming) : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
