@@ -30,11 +30,6 @@ public sealed record HoconDocument(HoconObject Root, IReadOnlyList<HoconError> E
         {
             return Parse(sources.ReadFile(path), path, sources);
         }
-        catch (NotUtf8Exception e)
-        {
-            var wrong = new Origin(path, e.Line, e.Column);
-            return new(HoconObject.Empty(wrong), [new(wrong, "", "a character that is not UTF-8", "a file saved as UTF-8")], true, "");
-        }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             var origin = new Origin(path, 1, 1);

@@ -14,10 +14,24 @@ public static class PatientFile
         ? "no file of that name"
         : $"no readable file: {failure.Message.TrimEnd('.')}";
 
-    /// <summary>Opens a file for reading.</summary>
+    /// <summary>A file's content; null if it is longer than the limit.</summary>
     /// <exception cref="IOException">The file cannot be read, or does not open.</exception>
     /// <exception cref="UnauthorizedAccessException">The file may not be read.</exception>
-    public static FileStream OpenRead(string path)
+    public static byte[]? ReadAtMost(string path, int maxBytes)
+    {
+        using var file = OpenRead(path);
+        using var bytes = new MemoryStream();
+        var part = new byte[16 << 10];
+        // A pipe or a device has no length, so the limit is checked while reading.
+        for (int read; (read = file.Read(part)) > 0;)
+        {
+            bytes.Write(part, 0, read);
+            if (bytes.Length > maxBytes) return null;
+        }
+        return bytes.ToArray();
+    }
+
+    private static FileStream OpenRead(string path)
     {
         if (Directory.Exists(path)) throw new IOException($"{path} is a folder");
         // A path with a length is a regular file, which opens at once.

@@ -44,8 +44,12 @@ public sealed class IncludeTests : IDisposable
         }
         File.WriteAllBytes(path, [.. "# ü\na = 1 # f"u8, 0xfc, .. "r\n"u8]);
         Assert.Equal(
-            $"{path}:2:10: found a character that is not UTF-8, expected a file saved as UTF-8",
+            $"{path}:1:1: found no readable file: the byte FC is not UTF-8; save it as UTF-8, expected a configuration file",
             Assert.Single(HoconDocument.Load(path).Errors).ToString());
+        File.WriteAllBytes(path, [.. Encoding.UTF8.Preamble, .. "a = f"u8, 0xfc, .. "r\n"u8]);
+        Assert.Contains("the byte FC is not UTF-8", Assert.Single(HoconDocument.Load(path).Errors).Found, StringComparison.Ordinal);
+        File.WriteAllBytes(path, Encoding.Unicode.GetBytes("# a = 1"));
+        Assert.Contains("without a byte order mark", Assert.Single(HoconDocument.Load(path).Errors).Found, StringComparison.Ordinal);
     }
 
     [Theory]

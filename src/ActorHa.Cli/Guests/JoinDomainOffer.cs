@@ -45,7 +45,7 @@ internal static class JoinDomainOffer
 
     private static (HostGuest Guest, GuestFilesDto Files) Read(CommandContext call, string file)
     {
-        var (name, text) = (Path.GetFileNameWithoutExtension(file), ImportFile.Read(file).Text);
+        var (name, text) = (Path.GetFileNameWithoutExtension(file), ImportFile.Read(file).ReadText());
         var guest = new HostGuest("libvirt", name, name)
         {
             Identity = $"{LibvirtDomain.Read(text, out _)?.Uuid}",

@@ -105,7 +105,7 @@ internal sealed class SetupCommands(Action<Command, Func<CommandContext, ParseRe
             bool? AnswerOf(Option<string?> option) =>
                 parsed.GetValue(option) is { } given ? answers.YesOrNo(given, option.Name, "", usual: false) : null;
             var join = new JoinCommand(inner, new(inner)) { DisablesSleep = AnswerOf(sleep), AddsVms = AnswerOf(addVms) };
-            return join.RunAsync(parsed.GetValue(token) ?? ImportFile.Read(FileArguments.PathOf(parsed.GetValue(file)!)).Text);
+            return join.RunAsync(parsed.GetValue(token) ?? ImportFile.Read(FileArguments.PathOf(parsed.GetValue(file)!)).ReadText());
         }));
         return command;
     }

@@ -26,13 +26,7 @@ public sealed class MemberFiles : IMemberFiles
     public bool Exists(string path) => File.Exists(path);
 
     /// <inheritdoc/>
-    public byte[] Read(string path)
-    {
-        using var file = PatientFile.OpenRead(path);
-        var bytes = new byte[MaxBytes + 1];
-        var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        return length <= MaxBytes ? bytes[..length] : throw new IOException($"more than {MaxBytes} bytes");
-    }
+    public byte[] Read(string path) => PatientFile.ReadAtMost(path, MaxBytes) ?? throw new IOException($"more than {MaxBytes} bytes");
 
     /// <inheritdoc/>
     public UnixFileMode? Mode(string path) => OperatingSystem.IsWindows() ? null : File.GetUnixFileMode(path);

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
 using ActorHa.Hocon;
 
 namespace ActorHa.Configuration;
@@ -20,12 +19,8 @@ internal sealed class SecretReader(IMemberFiles files, string baseFolder)
     /// <summary>Whether only the owner may use a file with this mode.</summary>
     public static bool IsPrivate(UnixFileMode? mode) => (mode & Others) is null or 0;
 
-    /// <summary>Decodes a secret's file according to its byte order mark, and removes trailing line breaks.</summary>
-    public static string Decode(byte[] bytes)
-    {
-        using var reader = new StreamReader(new MemoryStream(bytes), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
-        return reader.ReadToEnd().TrimEnd('\r', '\n');
-    }
+    /// <summary>The secret in a file, without trailing line breaks. <see cref="PasswordFileCheck"/> reports a bad byte.</summary>
+    public static string Decode(byte[] bytes) => TextFile.DecodeDespiteBadBytes(bytes).TrimEnd('\r', '\n');
 
     /// <summary>All of <c>member.secrets</c>: keys end in -password-file or -password.</summary>
     public ImmutableSortedDictionary<string, Secret> ReadAll(Section section)

@@ -14,7 +14,7 @@ internal sealed class CorosyncConf
 
     public CorosyncConf(ImportFile file)
     {
-        var read = new CorosyncFile(file.Text);
+        var read = new CorosyncFile(file.ReadText());
         (Name, NameAt, NeedsBothNodes) = (read.Name, new(file.Name, read.NameLine, 1), read.NeedsBothNodes);
         Nodes = read.Nodes;
         foreach (var node in read.Nodes.Where(n => n.Name.Length > 0))

@@ -17,7 +17,7 @@ internal sealed partial class ImportedProxmoxGuest
     public ImportedProxmoxGuest(ImportFile file, ImportReport report)
     {
         _file = file;
-        var lines = ProxmoxVmLine.Read(file.Text).TakeWhile(line => line.Section != ProxmoxVmSection.Other);
+        var lines = ProxmoxVmLine.Read(file.ReadText()).TakeWhile(line => line.Section != ProxmoxVmSection.Other);
         _settings = new(lines.Select(line => SettingKey().IsMatch(line.Key ?? "") ? line : line with { Key = null }));
         // Proxmox VE also skips a malformed line. The report does not quote the line, because it may hold a password.
         foreach (var line in _settings.Lines.Where(line => line is { Key: null, Section: ProxmoxVmSection.Current }))
@@ -34,7 +34,7 @@ internal sealed partial class ImportedProxmoxGuest
 
     /// <summary>See <see cref="ContainerHostDependencies"/>.</summary>
     public IEnumerable<(string Why, Origin At)> Ties(ProxmoxStorages storages) =>
-        from line in ProxmoxVmLine.Read(_file.Text)
+        from line in ProxmoxVmLine.Read(_file.ReadText())
         let why = ContainerHostDependencies.Of(line, storages.All)
         where why is not null
         select (why, At(line.Number));

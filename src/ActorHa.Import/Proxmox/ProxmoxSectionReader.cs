@@ -30,7 +30,7 @@ internal static class ProxmoxSectionReader
     /// <exception cref="HoconException">The file has another format.</exception>
     public static IReadOnlyList<ProxmoxSection> Sections(ImportFile file)
     {
-        var sections = ProxmoxSection.Read(file.Text);
+        var sections = ProxmoxSection.Read(file.ReadText());
         if (sections.FirstOrDefault(s => s.Kind.Length == 0) is not { } wrong) return sections;
         var found = wrong.Id.Length == 0 ? "an indented line" : "a line without a colon";
         throw ImportError.Of(new Origin(file.Name, wrong.Line, 1), found, "\"kind: name\" at the beginning of a line");

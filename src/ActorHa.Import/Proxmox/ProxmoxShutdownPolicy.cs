@@ -16,7 +16,7 @@ internal static class ProxmoxShutdownPolicy
     /// <summary>ActorHa's policy for an explicit one of Proxmox VE; null if there is none, or it is not known.</summary>
     public static ShutdownPolicy? Read(ImportFile file, ImportReport report)
     {
-        var lines = file.Text.Split('\n').Select(line => line.Split(':', 2, StringSplitOptions.TrimEntries)).ToList();
+        var lines = file.ReadText().Split('\n').Select(line => line.Split(':', 2, StringSplitOptions.TrimEntries)).ToList();
         var index = lines.FindLastIndex(line => line is ["ha", _]);
         if (index < 0 || new ProxmoxValue(lines[index][1])["shutdown_policy"] is not { } name) return null;
         var at = new Origin(file.Name, index + 1, 1);

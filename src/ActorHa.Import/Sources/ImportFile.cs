@@ -2,10 +2,10 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Import;
 
-/// <summary>A file to import, decoded and with Unix line ends.</summary>
+/// <summary>A file to import.</summary>
 /// <param name="Name">The file's path as it was given.</param>
-/// <param name="Text">The file's content.</param>
-internal sealed record ImportFile(string Name, string Text)
+/// <param name="Bytes">The file's content.</param>
+internal sealed record ImportFile(string Name, byte[] Bytes)
 {
     /// <summary>The size limit of a file. It allows for a thousand VM definitions of a few kilobytes each.</summary>
     public const int MaxBytes = 4 << 20;
@@ -14,32 +14,33 @@ internal sealed record ImportFile(string Name, string Text)
     public Origin Start => new(Name, 1, 1);
 
     /// <summary>Reads a file or a pipe.</summary>
-    /// <exception cref="HoconException">The file cannot be read, is too long, or is no text.</exception>
+    /// <exception cref="HoconException">The file cannot be read, or is too long.</exception>
     public static ImportFile Read(string path)
     {
         try
         {
-            using var file = PatientFile.OpenRead(path);
-            using var bytes = new MemoryStream();
-            var part = new byte[16 << 10];
-            // A pipe has no length, so the limit is checked while reading.
-            for (int read; (read = file.Read(part)) > 0;)
-            {
-                bytes.Write(part, 0, read);
-                if (bytes.Length > MaxBytes) throw ImportError.Of(path, $"a file of more than {MaxBytes >> 20} MiB", "a smaller one");
-            }
-            return Of(path, bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
+            var bytes = PatientFile.ReadAtMost(path, MaxBytes);
+            return new(path, bytes ?? throw ImportError.Of(path, $"a file of more than {MaxBytes >> 20} MiB", "a smaller one"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            throw ImportError.Of(path, PatientFile.WhyNot(e), "a file to import");
+            throw Unreadable(path, e);
         }
     }
 
-    /// <summary>Decodes a file's bytes.</summary>
-    public static ImportFile Of(string name, ReadOnlySpan<byte> bytes)
+    /// <summary>The content as text, with Unix line ends. XML is parsed from its bytes, because it names its own encoding.</summary>
+    /// <exception cref="HoconException">The file is no text.</exception>
+    public string ReadText()
     {
-        var text = ImportTextDecoder.Decode(name, bytes);
-        return new(name, text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n'));
+        try
+        {
+            return TextFile.Decode(Bytes).Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
+        }
+        catch (IOException e)
+        {
+            throw Unreadable(Name, e);
+        }
     }
+
+    private static HoconException Unreadable(string path, Exception e) => ImportError.Of(path, PatientFile.WhyNot(e), "a file to import");
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using System.Xml;
 using System.Xml.Linq;
@@ -24,17 +25,18 @@ internal static partial class ImportXml
         XmlResolver = null,
     };
 
+    // A declaration may name a code page such as windows-1252.
+    static ImportXml() => Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
+
     /// <summary>The outermost elements.</summary>
     /// <exception cref="HoconException">The text is not XML, has a DTD, or exceeds a limit.</exception>
     public static IReadOnlyList<XElement> Elements(ImportFile file)
     {
-        // The text is decoded already, so the declaration is blanked out. This also accepts one that follows an empty line.
-        var text = Declaration().Replace(file.Text, m => new string([.. m.Value.Select(c => c == '\n' ? c : ' ')]), 1);
         try
         {
-            CheckLimits(file, text);
+            CheckLimits(file);
             var elements = new List<XElement>();
-            using var reader = XmlReader.Create(new StringReader(text), Settings);
+            using var reader = Open(file);
             while (reader.Read())
             {
                 if (reader.NodeType is XmlNodeType.Text or XmlNodeType.CDATA)
@@ -47,7 +49,7 @@ internal static partial class ImportXml
         }
         catch (XmlException e)
         {
-            throw Wrong(file, text, e);
+            throw Wrong(file, e);
         }
     }
 
@@ -88,10 +90,12 @@ internal static partial class ImportXml
     /// <summary>The text in an element without the blanks around it; null where it is missing or empty.</summary>
     public static string? Text(this XElement? element) => element?.Value.Trim() is { Length: > 0 } text ? text : null;
 
+    private static XmlReader Open(ImportFile file) => XmlReader.Create(new MemoryStream(file.Bytes), Settings);
+
     /// <summary>Refuses extreme nesting and attribute counts, for which loading would take more than linear time.</summary>
-    private static void CheckLimits(ImportFile file, string text)
+    private static void CheckLimits(ImportFile file)
     {
-        using var reader = XmlReader.Create(new StringReader(text), Settings);
+        using var reader = Open(file);
         while (reader.Read())
         {
             if (reader.Depth > MaxDepth)
@@ -104,11 +108,10 @@ internal static partial class ImportXml
     private static Origin Here(ImportFile file, XmlReader reader) =>
         new(file.Name, ((IXmlLineInfo)reader).LineNumber, ((IXmlLineInfo)reader).LinePosition);
 
-    private static HoconException Wrong(ImportFile file, string text, XmlException e)
+    private static HoconException Wrong(ImportFile file, XmlException e)
     {
         var at = new Origin(file.Name, Math.Max(1, e.LineNumber), Math.Max(1, e.LinePosition));
-        var line = text.Split('\n', at.Line + 1).ElementAtOrDefault(at.Line - 1) ?? "";
-        if (line.Contains("<!DOCTYPE", StringComparison.OrdinalIgnoreCase))
+        if (e.Message.Contains("DTD", StringComparison.Ordinal))
             return ImportError.Of(at, "a document type (<!DOCTYPE)", "none",
                 "it can expand without limit and read other files; cluster software does not write one");
         return ImportError.Of(at, $"XML that cannot be read: {SafeMessage(e)}", "well-formed XML");
@@ -120,9 +123,6 @@ internal static partial class ImportXml
         var reason = Place().Replace(e.Message, "").TrimEnd('.', ' ');
         return reason.Contains("start tag", StringComparison.Ordinal) ? reason : Quotation().Replace(reason, "'…'");
     }
-
-    [GeneratedRegex(@"^\s*<\?xml\s[^>]*\?>")]
-    private static partial Regex Declaration();
 
     [GeneratedRegex(@" Line \d+, position \d+\.?$")]
     private static partial Regex Place();

@@ -174,7 +174,7 @@ public sealed class ClusterConfTests : IDisposable
     [InlineData("utf-16 without a mark")]
     [InlineData("latin-1")]
     [InlineData("re-saved")]
-    [InlineData("empty line first")]
+    [InlineData("windows")]
     [InlineData("namespace")]
     [InlineData("prefix")]
     [InlineData("comments")]
@@ -190,7 +190,7 @@ public sealed class ClusterConfTests : IDisposable
             "utf-16 without a mark" => Encoding.BigEndianUnicode.GetBytes(noted),
             "latin-1" => Encoding.Latin1.GetBytes(noted.Replace("\"1.0\"", "\"1.0\" encoding=\"ISO-8859-1\"", StringComparison.Ordinal)),
             "re-saved" => Encoding.UTF8.GetBytes(noted.Replace("\"1.0\"", "\"1.0\" encoding=\"ISO-8859-1\"", StringComparison.Ordinal)),
-            "empty line first" => Encoding.UTF8.GetBytes($"\n \n{Blades}\n\n"),
+            "windows" => Encoding.Latin1.GetBytes(noted.Replace("\"1.0\"", "\"1.0\" encoding=\"windows-1252\"", StringComparison.Ordinal)),
             "namespace" => Encoding.UTF8.GetBytes(Blades.Replace("<cluster ", "<cluster xmlns=\"urn:example\" ", StringComparison.Ordinal)),
             "prefix" => Encoding.UTF8.GetBytes(Blades
                 .Replace("<cluster ", "<c:cluster xmlns:c=\"urn:example\" ", StringComparison.Ordinal)
@@ -240,9 +240,17 @@ public sealed class ClusterConfTests : IDisposable
         var (code, _, error) = await bench.Import("cluster-conf", bench.File("cluster.conf", bytes));
         Assert.Equal(ExitCodes.Bad, code);
         Assert.StartsWith(
-            "DIR/cluster.conf:2:7: found the byte FC, which is not UTF-8, expected a file saved as UTF-8 (iconv",
+            "DIR/cluster.conf:2:7: found XML that cannot be read: Invalid character in the given encoding",
             error,
             StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_empty_line_before_the_declaration_is_refused_with_its_place_and_cause()
+    {
+        var (code, _, error) = await bench.Import("cluster-conf", bench.File("cluster.conf", $"\n{Blades}"));
+        Assert.Equal(ExitCodes.Bad, code);
+        Assert.Matches("^DIR/cluster.conf:2:.*declaration must be the first", error);
     }
 
     [Fact]
