@@ -3,15 +3,15 @@
 # Not in the repository: dotnet format would follow their links to /proc and /run.
 roots=/var/cache/actorha-test
 
-# debian_root SUITE: prints the folder of a minimal Debian. etcd-server is downloaded into it, not installed.
+# debian_root SUITE: prints the folder of a minimal Debian. etcd-server and Postfix are downloaded into it, not installed.
 debian_root() {
   local root=$roots/debian-$1
-  if [ ! -e "$root/.complete" ]; then
+  if [ ! -e "$root/.complete" ] || ! compgen -G "$root/var/cache/apt/archives/postfix_*" >/dev/null; then
     printf 'downloading Debian %s\n' "$1" >&2
     rm -rf --one-file-system "$root"
     mkdir -p "$root"
     { unshare --mount debootstrap --variant=minbase --include=systemd,dbus,ca-certificates,iproute2 "$1" "$root" &&
-      chroot "$root" sh -c 'apt-get update && apt-get install -y --download-only --no-install-recommends etcd-server'
+      chroot "$root" sh -c 'apt-get update && apt-get install -y --download-only --no-install-recommends etcd-server postfix'
     } >"$root.log" 2>&1 || fail "Debian $1 could not be installed: see $root.log"
     touch "$root/.complete"
   fi
