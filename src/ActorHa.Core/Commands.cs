@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>A command from an operator, or from the system that stops the agent, with the name of who gave it.</summary>
-public abstract record Command(string Operator);
+public closed record Command(string Operator);
 
 /// <summary>Starts a VM, or stops it for good.</summary>
 public sealed record WantVm(VmName Vm, bool Running, string Operator) : Command(Operator)
@@ -110,11 +110,12 @@ public static class CommandDecider
             Decision.Refused(outdated.Because, isTemporary: !outdated.Alarm),
         ApplyConfig c => ConfigCommand.Apply(s, v, c),
         _ when s.ConfigNumber == 0 => Decision.Refused("no configuration has been applied yet: run actorha config apply FILE"),
-        TrustCommand c when v.Quorate => TrustRules.Decide(s, v, c),
-        _ when s.IsObserving && ModeCommands.WhileObserving(v, command) is { } answer => answer,
+        not TrustCommand when s.IsObserving && ModeCommands.WhileObserving(v, command) is { } answer => answer,
         ClaimDisks when !v.Quorate => Decision.Refused("not quorate: nothing can be recorded", isTemporary: true),
         _ when !v.Quorate => Decision.NotHere("not quorate: nothing can be recorded"),
         MoveVm or RequestStart or Unprotect when s.IsStopped => Decision.Refused($"{ClusterStop.Reason}: first run actorha cluster start"),
+        TrustCommand c => TrustRules.Decide(s, v, c),
+        AcceptJournal => Decision.Refused("only the decision loop can accept a journal"),
         Protect c => ModeCommands.Decide(s, v, c),
         Unprotect c => ModeCommands.Decide(s, v, c),
         WantVm c => Want(s, c),
@@ -149,7 +150,6 @@ public static class CommandDecider
                 "host leave",
                 $"{v.Self} is being shut down: its VMs leave it",
                 new HostLeaving(v.Self, s.Host(v.Self).Joined) { IsReboot = c.IsReboot }),
-        _ => Decision.Refused($"unknown command {command}"),
     };
 
     private static Decision Want(ClusterState s, WantVm c)

@@ -36,7 +36,6 @@ internal sealed class HoconReferenceResolver(RawObject root, HoconSources source
             RawObject o => ResolveObject(o, key, depth),
             RawReference r => ResolveReference(r, key, depth),
             RawLayers l => Merge(Resolve(l.Lower, key, depth + 1), Resolve(l.Upper, key, depth + 1)),
-            _ => throw new System.Diagnostics.UnreachableException(raw.GetType().Name),
         };
     }
 

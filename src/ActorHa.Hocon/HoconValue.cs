@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace ActorHa.Hocon;
 
 /// <summary>A value as it was read, with its place. Nothing is typed yet: <see cref="Section"/> does that.</summary>
-public abstract record HoconValue(Origin Origin)
+public closed record HoconValue(Origin Origin)
 {
     /// <summary>The value in a few words, for "found X". A value from the environment is not shown: it may be a secret.</summary>
     public abstract string Describe();

@@ -2,7 +2,7 @@ namespace ActorHa.Hocon;
 
 // The tree before substitution: a reference may point forward, so nothing can be resolved while reading.
 
-internal abstract record RawHoconValue(Origin Origin);
+internal closed record RawHoconValue(Origin Origin);
 
 internal sealed record RawScalar(Origin Origin, string Text, bool Quoted) : RawHoconValue(Origin);
 

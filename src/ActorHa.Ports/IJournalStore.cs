@@ -38,7 +38,7 @@ public interface IJournalStore : IAsyncDisposable
 }
 
 /// <summary>The outcome of an append.</summary>
-public abstract record AppendOutcome;
+public closed record AppendOutcome;
 
 /// <summary>The entry is in the journal, known from a transaction that went through Raft.</summary>
 public sealed record AppendCommitted : AppendOutcome;

@@ -6,7 +6,7 @@ namespace ActorHa.Snmp;
 /// The value of an SNMP object (RFC 3416 section 3). Callers must check for the three exception values, such as noSuchInstance, which
 /// arrive in a response without an error.
 /// </summary>
-public abstract record SnmpValue
+public closed record SnmpValue
 {
     private SnmpValue() { }
 

@@ -48,32 +48,31 @@ public sealed class FencerActor(
     /// <inheritdoc/>
     protected override void OnMessage(FencerMessage message)
     {
-        switch (message)
+        Action handle = message switch
         {
-            case PowerReadingRequested wanted:
-                _watcher = wanted.Watcher;
-                Feed(new PowerWanted());
-                break;
-            case FenceExecutorInput { Message: WatchedPowerRead watched }:
-                _watcher.Tell(new PowerAnswered(watched.Read.Asked, watched.Read.Reading));
-                Feed(watched);
-                break;
-            case FenceExecutorInput { Message: ProtectionChecked result }:
-                quorum.Tell(new ProtectionReported(host, result.Protection));
-                _hasReportedCheck = true;
-                Feed(result);
-                break;
-            case FenceExecutorInput { Message: FenceOrdered ordered }:
-                _order = ordered.Order;
-                Feed(ordered);
-                break;
-            case FenceExecutorInput input:
-                Feed(input.Message);
-                break;
-            case FenceTargetRemoved:
-                OnRemoved();
-                break;
+            PowerReadingRequested wanted => () => OnReadingRequested(wanted),
+            FenceExecutorInput input => () => OnInput(input.Message),
+            FenceTargetRemoved => OnRemoved,
+        };
+        handle();
+    }
+
+    private void OnReadingRequested(PowerReadingRequested wanted)
+    {
+        _watcher = wanted.Watcher;
+        Feed(new PowerWanted());
+    }
+
+    private void OnInput(FenceMessage message)
+    {
+        if (message is WatchedPowerRead watched) _watcher.Tell(new PowerAnswered(watched.Read.Asked, watched.Read.Reading));
+        if (message is FenceOrdered ordered) _order = ordered.Order;
+        if (message is ProtectionChecked result)
+        {
+            quorum.Tell(new ProtectionReported(host, result.Protection));
+            _hasReportedCheck = true;
         }
+        Feed(message);
     }
 
     private void OnRemoved()
@@ -88,19 +87,20 @@ public sealed class FencerActor(
     {
         foreach (var effect in _fencer.Receive(message, Now, Waited, newest?.Invoke()))
         {
-            switch (effect)
+            Action execute = effect switch
             {
-                case ReportFence progress: Report(progress); break;
-                case ReportFalseOff found: quorum.Tell(new FalseOffReported(host, found.Finding)); break;
-                case WakeFencer wake: After(wake.After, new FenceExecutorInput(new FenceTick())); break;
-                case ScheduleStallCheck stall: After(stall.After, new FenceExecutorInput(new StallCheck())); break;
-                case ReadPower read: BeginReading(read.Level, result => result); break;
-                case ReadPowerForWatcher: BeginReading(HostFencer.FirstLevel, result => new WatchedPowerRead(result)); break;
-                case SendPowerOff off: BeginPowerOff(off.Level); break;
-                case SendPowerOn on: BeginPowerOn(on.Level); break;
-                case CheckProtection check: BeginCheck(check); break;
-                case ScheduleProtectionCheck next: ScheduleCheck(Jitter(next.After)); break;
-            }
+                ReportFence progress => () => Report(progress),
+                ReportFalseOff found => () => quorum.Tell(new FalseOffReported(host, found.Finding)),
+                WakeFencer wake => () => After(wake.After, new FenceExecutorInput(new FenceTick())),
+                ScheduleStallCheck stall => () => After(stall.After, new FenceExecutorInput(new StallCheck())),
+                ReadPower read => () => BeginReading(read.Level, result => result),
+                ReadPowerForWatcher => () => BeginReading(HostFencer.FirstLevel, result => new WatchedPowerRead(result)),
+                SendPowerOff off => () => BeginPowerOff(off.Level),
+                SendPowerOn on => () => BeginPowerOn(on.Level),
+                CheckProtection check => () => BeginCheck(check),
+                ScheduleProtectionCheck next => () => ScheduleCheck(Jitter(next.After)),
+            };
+            execute();
         }
     }
 

@@ -4,7 +4,7 @@ using Akka.Actor;
 namespace ActorHa.Agent.Actors;
 
 /// <summary>A message for a <see cref="FencerActor"/>.</summary>
-public abstract record FencerMessage;
+public closed record FencerMessage;
 
 /// <summary>Carries a message to the actor's <see cref="HostFencer"/>.</summary>
 public sealed record FenceExecutorInput(FenceMessage Message) : FencerMessage;

@@ -62,42 +62,21 @@ public sealed class HostWatcherActor(
     /// <inheritdoc/>
     protected override void OnMessage(HostWatcherMessage message)
     {
-        switch (message)
+        Action handle = message switch
         {
-            case VmScanTick tick:
-                OnTick(tick);
-                break;
-            case ScanVmsNow:
-                BeginScan();
-                break;
-            case SubscribeVmSupervisor subscription:
-                OnSubscription(subscription);
-                break;
-            case VmSupervisorStopped stopped:
-                OnSupervisorStopped(stopped);
-                break;
-            case VmScanCompleted scan:
-                OnScanned(scan);
-                break;
-            case ScanFailed failure:
-                OnScanFailed(failure);
-                break;
-            case VmScanOverdue overdue:
-                OnScanOverdue(overdue);
-                break;
-            case VmDescriptionsRead described:
-                OnDescribed(described);
-                break;
-            case HypervisorFailed failure:
-                ReportUnhealthy(failure.Why);
-                break;
-            case HypervisorEventReceived received:
-                OnEvent(received.Notice);
-                break;
-            case KillAllVmProcesses order:
-                OnKillOrder(order);
-                break;
-        }
+            VmScanTick tick => () => OnTick(tick),
+            ScanVmsNow => () => BeginScan(),
+            SubscribeVmSupervisor subscription => () => OnSubscription(subscription),
+            VmSupervisorStopped stopped => () => OnSupervisorStopped(stopped),
+            VmScanCompleted scan => () => OnScanned(scan),
+            ScanFailed failure => () => OnScanFailed(failure),
+            VmScanOverdue overdue => () => OnScanOverdue(overdue),
+            VmDescriptionsRead described => () => OnDescribed(described),
+            HypervisorFailed failure => () => ReportUnhealthy(failure.Why),
+            HypervisorEventReceived received => () => OnEvent(received.Notice),
+            KillAllVmProcesses order => () => OnKillOrder(order),
+        };
+        handle();
     }
 
     private void OnTick(VmScanTick tick)

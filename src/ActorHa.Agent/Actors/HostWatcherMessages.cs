@@ -6,7 +6,7 @@ using Akka.Actor;
 namespace ActorHa.Agent.Actors;
 
 /// <summary>A message for the <see cref="HostWatcherActor"/>.</summary>
-public abstract record HostWatcherMessage;
+public closed record HostWatcherMessage;
 
 /// <summary>Asks for a scan for VM processes at once.</summary>
 public sealed record ScanVmsNow : HostWatcherMessage;

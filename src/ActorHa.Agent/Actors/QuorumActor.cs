@@ -120,51 +120,30 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies p
 
     private void Execute(QuorumEffect effect)
     {
-        switch (effect)
+        Action execute = effect switch
         {
-            case SendAppend append:
-                BeginAppend(append);
-                break;
-            case ReadTail read:
-                Pipe(cancel => ReadTailAsync(read, cancel), why => new TailFailed(why));
-                break;
-            case ReadCheckpoint read:
-                Pipe(cancel => ReadCheckpointAsync(read.From, cancel), why => new TailFailed(why));
-                break;
-            case StoreCheckpoint checkpoint:
-                BeginCheckpoint(checkpoint);
-                break;
-            case SendQuorumProbe pulse:
-                Pipe(cancel => PulseAsync(pulse, cancel), why => new QuorumProbeSettled(pulse.Sent, false, why));
-                break;
-            case HoldWatchdog watchdog:
-                parts.WorkerActors.OrderWatchdog(watchdog.Order);
-                break;
-            case OrdersChanged obey:
-                parts.WorkerActors.Dispatch(obey.Orders);
-                break;
-            case StateChanged changed:
-                DistributeState(changed);
-                break;
-            case KeepSeenHead seen:
-                parts.OnNewHead(seen.Head);
-                break;
-            case EntryLearned learned:
-                RememberEntry(learned);
-                break;
-            case SnapshotJudged verdict:
-                NoteArchivedState(verdict);
-                break;
-            case RefusalsChanged changed:
-                foreach (var refusal in changed.Refusals) QuorumLog.Refusal(log, refusal.Subject, refusal.Because);
-                break;
-            case AnswerCommand answer:
-                parts.Commands.Answer(answer);
-                break;
-            case StartAgentAnew restart:
-                // The exception ends the agent, and the init system starts a new one.
-                throw new InvalidOperationException(restart.Why);
-        }
+            SendAppend append => () => BeginAppend(append),
+            ReadTail read => () => Pipe(cancel => ReadTailAsync(read, cancel), why => new TailFailed(why)),
+            ReadCheckpoint read => () => Pipe(cancel => ReadCheckpointAsync(read.From, cancel), why => new TailFailed(why)),
+            StoreCheckpoint checkpoint => () => BeginCheckpoint(checkpoint),
+            SendQuorumProbe pulse => () => Pipe(cancel => PulseAsync(pulse, cancel), why => new QuorumProbeSettled(pulse.Sent, false, why)),
+            HoldWatchdog watchdog => () => parts.WorkerActors.OrderWatchdog(watchdog.Order),
+            OrdersChanged obey => () => parts.WorkerActors.Dispatch(obey.Orders),
+            StateChanged changed => () => DistributeState(changed),
+            KeepSeenHead seen => () => parts.OnNewHead(seen.Head),
+            EntryLearned learned => () => RememberEntry(learned),
+            SnapshotJudged verdict => () => NoteArchivedState(verdict),
+            RefusalsChanged changed => () => LogRefusals(changed),
+            AnswerCommand answer => () => parts.Commands.Answer(answer),
+            // The exception ends the agent, and the init system starts a new one.
+            StartAgentAnew restart => () => throw new InvalidOperationException(restart.Why),
+        };
+        execute();
+    }
+
+    private void LogRefusals(RefusalsChanged changed)
+    {
+        foreach (var refusal in changed.Refusals) QuorumLog.Refusal(log, refusal.Subject, refusal.Because);
     }
 
     private void BeginAppend(SendAppend append)
@@ -212,7 +191,6 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies p
             AppendCommitted => new AppendSettled(AppendFate.Committed, ""),
             AppendConflict conflict => new AppendSettled(AppendFate.Conflict, $"head is {conflict.Head}"),
             AppendUnknown unknown => new AppendSettled(AppendFate.Unknown, unknown.Why) { Full = unknown.Full },
-            var other => throw new System.Diagnostics.UnreachableException($"no rule settles {other}"),
         };
 
     private async Task<QuorumMessage> PulseAsync(SendQuorumProbe pulse, CancellationToken cancel)
@@ -241,9 +219,6 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies p
         QuorumLog.CheckpointFailed(log, checkpoint.Head.Index, why);
         return new JournalWoken();
     }
-
-    /// <summary>Makes the engine run once, after the VM reports that were waiting in the mailbox.</summary>
-    private sealed record ReportsStored : QuorumMessage;
 }
 
 internal static partial class QuorumLog

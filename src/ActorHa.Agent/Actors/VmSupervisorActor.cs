@@ -64,37 +64,20 @@ public sealed class VmSupervisorActor(
     {
         foreach (var effect in effects)
         {
-            switch (effect)
+            Action execute = effect switch
             {
-                case ReportVm report:
-                    Report(report);
-                    break;
-                case ScanForVm:
-                    hostWatcher.Tell(new ScanVmsNow());
-                    break;
-                case WakeVm wake:
-                    After(wake.After, new VmTick());
-                    break;
-                case PollVm poll:
-                    After(poll.After, new VmPoll());
-                    break;
-                case MigrateVm migration:
-                    Migrate(migration.Order);
-                    break;
+                ReportVm report => () => Report(report),
+                ScanForVm => () => hostWatcher.Tell(new ScanVmsNow()),
+                WakeVm wake => () => After(wake.After, new VmTick()),
+                PollVm poll => () => After(poll.After, new VmPoll()),
+                MigrateVm migration => () => Migrate(migration.Order),
                 // These three calls ignore the cancellation token: once begun, they are finished even if the actor stops.
-                case StartVm start:
-                    Pipe(_ => StartAsync(start), why => new VmStarted(start.Epoch, false, 0, why));
-                    break;
-                case ReplicateVm replication:
-                    Replicate(replication.Order);
-                    break;
-                case StopReplicatingVm:
-                    _stopReplicating?.Invoke();
-                    break;
-                case StopVm stop:
-                    Pipe(_ => StopAsync(stop), why => new VmStopped(false, why));
-                    break;
-            }
+                StartVm start => () => Pipe(_ => StartAsync(start), why => new VmStarted(start.Epoch, false, 0, why)),
+                ReplicateVm replication => () => Replicate(replication.Order),
+                StopReplicatingVm => () => _stopReplicating?.Invoke(),
+                StopVm stop => () => Pipe(_ => StopAsync(stop), why => new VmStopped(false, why)),
+            };
+            execute();
         }
     }
 

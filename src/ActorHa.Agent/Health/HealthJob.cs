@@ -70,24 +70,21 @@ public sealed partial class HealthJob(
             if (SignOf(notice) is { } sign) Post(() => monitor.Hear(notice.Vm, notice.Pid, sign, notice.Detail, at));
         }
 
+        async Task ProbeAsync(RunProbe run, ClusterState s)
+        {
+            var answer = await probes.RunAsync(run, s, cancel);
+            Post(() => monitor.Hear(run.Id, answer));
+        }
+
         void Execute(HealthEffect effect, ClusterState s)
         {
-            switch (effect)
+            Action execute = effect switch
             {
-                case SayGuests say:
-                    tell(say.Said);
-                    break;
-                case ResumeGuest resume:
-                    _ = ResumeAsync(resume.Vm, cancel);
-                    break;
-                case RunProbe run:
-                    _ = Task.Run(async () =>
-                    {
-                        var answer = await probes.RunAsync(run, s, cancel);
-                        Post(() => monitor.Hear(run.Id, answer));
-                    }, cancel);
-                    break;
-            }
+                SayGuests say => () => tell(say.Said),
+                ResumeGuest resume => () => _ = ResumeAsync(resume.Vm, cancel),
+                RunProbe run => () => _ = Task.Run(() => ProbeAsync(run, s), cancel),
+            };
+            execute();
         }
     }
 

@@ -1,7 +1,7 @@
 namespace ActorHa.Core;
 
 /// <summary>This member's fencer has found that a fence level reports "off" for a running host.</summary>
-public sealed record FalseOffReported(MemberName Host, FalseOff Finding) : QuorumMessage;
+public sealed record FalseOffReported(MemberName Host, FalseOff Finding) : LocalReport;
 
 /// <summary>A level that has reported "off" for a running host is no proof until it passes a drill, whatever was known before.</summary>
 internal static class FalseOffRules

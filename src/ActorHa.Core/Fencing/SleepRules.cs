@@ -12,7 +12,7 @@ public sealed record SleepChanged(MemberName Host, string CanSleep) : Event
 
 /// <summary>This host has looked again whether it can sleep.</summary>
 /// <param name="CanSleep">Why it can; empty = it cannot.</param>
-public sealed record SleepAbilityReported(string CanSleep) : QuorumMessage;
+public sealed record SleepAbilityReported(string CanSleep) : LocalReport;
 
 /// <summary>Keeps the journal's record of a host's sleep settings current.</summary>
 internal static class SleepRules

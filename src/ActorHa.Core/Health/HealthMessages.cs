@@ -48,7 +48,7 @@ public enum GuestSign
 }
 
 /// <summary>What <see cref="HealthMonitor"/> wants done.</summary>
-public abstract record HealthEffect;
+public closed record HealthEffect;
 
 /// <summary>Run a probe, and answer with <see cref="HealthMonitor.Hear(long, ProbeAnswer)"/>.</summary>
 /// <param name="Id">Repeated by the answer.</param>
@@ -67,7 +67,7 @@ public sealed record SayGuests(GuestHealthReported Said) : HealthEffect;
 /// <param name="Others">Its checks of failures that other hosts have recorded.</param>
 /// <param name="At">When all of this was last true.</param>
 public sealed record GuestHealthReported(
-    ImmutableSortedDictionary<VmName, GuestReport> Own, ImmutableSortedDictionary<VmName, CheckReport> Others, Instant At) : QuorumMessage
+    ImmutableSortedDictionary<VmName, GuestReport> Own, ImmutableSortedDictionary<VmName, CheckReport> Others, Instant At) : LocalReport
 {
     /// <summary>Nothing is monitored.</summary>
     public static readonly GuestHealthReported Nothing =

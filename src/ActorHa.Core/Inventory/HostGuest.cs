@@ -52,4 +52,4 @@ public sealed record HostGuest(string Driver, string Id, string Name)
 /// <summary>All guests of this host. It is sent before the <see cref="VmScanned"/> messages of the same scan.</summary>
 /// <param name="Guests">Managed and unmanaged, running or not.</param>
 /// <param name="Asked">When the scan began.</param>
-public sealed record GuestsListed(ImmutableArray<HostGuest> Guests, Instant Asked) : QuorumMessage;
+public sealed record GuestsListed(ImmutableArray<HostGuest> Guests, Instant Asked) : LocalReport;

@@ -16,7 +16,7 @@ public sealed record CheckpointTaken : Event
 }
 
 /// <summary>This member's history database holds the journal up to this position (see <see cref="JournalHead.Position"/>).</summary>
-public sealed record HistoryArchived(long Position) : QuorumMessage;
+public sealed record HistoryArchived(long Position) : LocalReport;
 
 /// <summary>The answer to <see cref="ReadCheckpoint"/>.</summary>
 /// <param name="Head">The checkpoint's entry; null = the store has no such checkpoint.</param>

@@ -70,4 +70,4 @@ public sealed record LinkView
 }
 
 /// <summary>The links have changed.</summary>
-public sealed record LinksReported(LinkView Links) : QuorumMessage;
+public sealed record LinksReported(LinkView Links) : LocalReport;

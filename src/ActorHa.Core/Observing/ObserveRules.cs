@@ -124,7 +124,7 @@ internal static class ObserveRules
 /// <param name="AutostartSet">See <see cref="HostGaveBack"/>.</param>
 public sealed record GiveBackReported(
     long Observation, string Waits, ImmutableArray<VmName> HadAutostart, ImmutableArray<VmName> AutostartSet)
-    : QuorumMessage
+    : LocalReport
 {
     /// <summary>The configuration that was in force when the host began.</summary>
     public long ConfigNumber { get; init; }

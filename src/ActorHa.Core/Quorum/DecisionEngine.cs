@@ -113,7 +113,7 @@ public sealed class DecisionEngine
 
     /// <summary>Stores a VM's report for the next run of the loop, so that many reports can share one run.</summary>
     public void Store(VmStatusReported report, Instant now) =>
-        View = _localReports.Apply(InputSanitizer.Plain(report), _journal.State, View, now);
+        View = _localReports.Apply((LocalReport)InputSanitizer.Plain(report), _journal.State, View, now);
 
     private bool IsFenceOpen()
     {
@@ -150,21 +150,26 @@ public sealed class DecisionEngine
 
     private void Dispatch(QuorumMessage message)
     {
-        switch (message)
+        Action handle = message switch
         {
-            case PeerVerdictReported report: OnPeerVerdict(report); break;
-            case WatchdogReported report: _watchdog.OnReport(report.Report); break;
-            case CommandReceived command: _commands.Add(command); break;
-            case GenerationHeard heard: OnGenerationHeard(heard.Generation); break;
-            case QuorumProbeSettled probe: _prober.OnSettled(probe); break;
-            case JournalWoken: _reader.RequestRead(); break;
-            case SnapshotOffered snapshot: _reader.OnSnapshot(snapshot, isAppending: !_appender.IsIdle); break;
-            case CheckpointRead checkpoint: _reader.OnCheckpointRead(checkpoint); break;
-            case TailFailed: _reader.OnTailFailed(); break;
-            case TailRead tail: _reader.OnTailRead(tail, afterApplying: _appender.SettleUnknown); break;
-            case AppendSettled outcome: _appender.OnSettled(outcome); break;
-            default: View = _localReports.Apply(message, _journal.State, View, _context.Now); break;
-        }
+            PeerVerdictReported report => () => OnPeerVerdict(report),
+            WatchdogReported report => () => _watchdog.OnReport(report.Report),
+            CommandReceived command => () => _commands.Add(command),
+            GenerationHeard heard => () => OnGenerationHeard(heard.Generation),
+            QuorumProbeSettled probe => () => _prober.OnSettled(probe),
+            JournalWoken => () => _reader.RequestRead(),
+            SnapshotOffered snapshot => () => _reader.OnSnapshot(snapshot, isAppending: !_appender.IsIdle),
+            CheckpointRead checkpoint => () => _reader.OnCheckpointRead(checkpoint),
+            TailFailed => () => _reader.OnTailFailed(),
+            TailRead tail => () => _reader.OnTailRead(tail, afterApplying: _appender.SettleUnknown),
+            AppendSettled outcome => () => _appender.OnSettled(outcome),
+            LocalReport report => () => View = _localReports.Apply(report, _journal.State, View, _context.Now),
+            // It counts only once the time and the quorum are up to date.
+            OtherAuthoritySeen => static () => { },
+            // These only make the rules run.
+            DecisionTick or ReportsStored => static () => { },
+        };
+        handle();
     }
 
     private void OnPeerVerdict(PeerVerdictReported report)

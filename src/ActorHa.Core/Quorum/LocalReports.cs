@@ -8,12 +8,12 @@ internal sealed class LocalReports
     /// <summary>The descriptions from which <see cref="View.Described"/> was built.</summary>
     private ImmutableArray<VmDescription> _descriptions = [];
 
-    public View Apply(QuorumMessage message, ClusterState s, View v, Instant now) => message switch
+    public View Apply(LocalReport message, ClusterState s, View v, Instant now) => message switch
     {
         LinksReported report => v with { Links = report.Links },
         VotersProbed report => SilentVoters.Learn(v, report, now),
         FenceProgressReported report => v with { Fencers = v.Fencers.SetItem(report.Host, report.Report) },
-        ProtectionReported report when v.MayFence(s) => WithProtection(v, report.Host, report.Protection),
+        ProtectionReported report => v.MayFence(s) ? WithProtection(v, report.Host, report.Protection) : v,
         FalseOffReported report => v with { FalseOffs = v.FalseOffs.SetItem(report.Host, report.Finding) },
         VmStatusReported report => v with { Vms = v.Vms.SetItem(report.Vm, report.Seen) },
         VmsDescribed report => WithDescriptions(v, report.Vms),
@@ -28,7 +28,6 @@ internal sealed class LocalReports
         GiveBackReported report => v with { GiveBack = report },
         HistoryArchived report => v with { Growth = v.Growth with { Archived = report.Position } },
         StopBegun => v with { Stopping = true },
-        _ => v,
     };
 
     private static View WithProtection(View v, MemberName host, Protection check)

@@ -3,7 +3,13 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>An input to the decision loop.</summary>
-public abstract record QuorumMessage;
+public closed record QuorumMessage;
+
+/// <summary>What one of this member's own actors or monitors has seen. It changes only the view.</summary>
+public closed record LocalReport : QuorumMessage;
+
+/// <summary>Makes the engine run once, after the VM reports that were waiting in the mailbox.</summary>
+public sealed record ReportsStored : QuorumMessage;
 
 /// <summary>Time has passed.</summary>
 public sealed record DecisionTick : QuorumMessage;
@@ -77,34 +83,34 @@ public sealed record WatchdogReported(WatchdogReport Report) : QuorumMessage;
 public sealed record PeerVerdictReported(MemberName Peer, PeerView View) : QuorumMessage;
 
 /// <summary>A fencer's report.</summary>
-public sealed record FenceProgressReported(MemberName Host, FencerReport Report) : QuorumMessage;
+public sealed record FenceProgressReported(MemberName Host, FencerReport Report) : LocalReport;
 
 /// <summary>The result of a fencer's periodic check.</summary>
-public sealed record ProtectionReported(MemberName Host, Protection Protection) : QuorumMessage;
+public sealed record ProtectionReported(MemberName Host, Protection Protection) : LocalReport;
 
 /// <summary>A VM supervisor's observation.</summary>
-public sealed record VmStatusReported(VmName Vm, VmObservation Seen) : QuorumMessage;
+public sealed record VmStatusReported(VmName Vm, VmObservation Seen) : LocalReport;
 
 /// <summary>What the hypervisors' own configurations say of the VMs, all of them.</summary>
-public sealed record VmsDescribed(ImmutableArray<VmDescription> Vms) : QuorumMessage;
+public sealed record VmsDescribed(ImmutableArray<VmDescription> Vms) : LocalReport;
 
 /// <summary>What each VM that failed here lacks on this host; empty = nothing that can be seen.</summary>
-public sealed record MissingResourcesReported(ImmutableSortedDictionary<VmName, string> Missing) : QuorumMessage;
+public sealed record MissingResourcesReported(ImmutableSortedDictionary<VmName, string> Missing) : LocalReport;
 
 /// <summary>What this host lacks for each VM that it might have to take over; empty = nothing that can be seen.</summary>
-public sealed record FailoverLacksReported(ImmutableSortedDictionary<VmName, string> Missing) : QuorumMessage;
+public sealed record FailoverLacksReported(ImmutableSortedDictionary<VmName, string> Missing) : LocalReport;
 
 /// <summary>Whether this host's hypervisor and storage are healthy.</summary>
-public sealed record HostHealthReported(bool Well, string Detail) : QuorumMessage;
+public sealed record HostHealthReported(bool Well, string Detail) : LocalReport;
 
 /// <summary>An operator's command; the answer repeats the ticket.</summary>
 public sealed record CommandReceived(long Ticket, Command Command) : QuorumMessage;
 
 /// <summary>The agent is stopping: nothing new is taken or started.</summary>
-public sealed record StopBegun : QuorumMessage;
+public sealed record StopBegun : LocalReport;
 
 /// <summary>An effect for the decision loop's actor to execute.</summary>
-public abstract record QuorumEffect;
+public closed record QuorumEffect;
 
 /// <summary>Read head and the tail after this index.</summary>
 public sealed record ReadTail(long After) : QuorumEffect;

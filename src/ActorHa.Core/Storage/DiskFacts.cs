@@ -118,7 +118,7 @@ public sealed record StorageClient(string Kind, string Place, string Id)
 public sealed record StorageDelay(TimeSpan Length, string Reason, string Remedy);
 
 /// <summary>This host's newest facts about the VMs' disks.</summary>
-public sealed record StorageReported(ImmutableSortedDictionary<VmName, DiskFacts> Vms) : QuorumMessage
+public sealed record StorageReported(ImmutableSortedDictionary<VmName, DiskFacts> Vms) : LocalReport
 {
     /// <summary>Its copies of the resources that <see cref="DrbdCopies.Unmanaged"/> names.</summary>
     public DiskFacts UnmanagedReplicas { get; init; } = DiskFacts.None;

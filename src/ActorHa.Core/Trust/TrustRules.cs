@@ -1,7 +1,7 @@
 namespace ActorHa.Core;
 
 /// <summary>A command about secrets or users. It concerns no VM, and so is the same in every mode.</summary>
-public abstract record TrustCommand(string Operator) : Command(Operator);
+public closed record TrustCommand(string Operator) : Command(Operator);
 
 /// <summary>Has the CA and the heartbeat key replaced, on all members but the present machine of <paramref name="Revoked"/>.</summary>
 public sealed record RotateSecrets(MemberName? Revoked, string Operator) : TrustCommand(Operator);

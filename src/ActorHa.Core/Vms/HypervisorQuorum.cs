@@ -17,7 +17,7 @@ public enum DeviceVote
 }
 
 /// <summary>This host's driver has looked at the quorum device.</summary>
-public sealed record DeviceVoteReported(DeviceVote Vote) : QuorumMessage;
+public sealed record DeviceVoteReported(DeviceVote Vote) : LocalReport;
 
 /// <summary>A host's newest <see cref="DeviceVoteRecorded"/>, and the entry that holds it.</summary>
 public sealed record RecordedDeviceVote(DeviceVote Vote, long Index);

@@ -3,7 +3,7 @@ using ActorHa.Core.Wire;
 namespace ActorHa.Core;
 
 /// <summary>An input to one peer's failure detector.</summary>
-public abstract record DetectorMessage;
+public closed record DetectorMessage;
 
 /// <summary>A valid heartbeat from the peer itself.</summary>
 /// <param name="Boot">Key of its boot; see <see cref="BootKeys"/>.</param>

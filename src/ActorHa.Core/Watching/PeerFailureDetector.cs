@@ -70,14 +70,17 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     /// <summary>Processes a message.</summary>
     public DetectorResult Receive(DetectorMessage message, Instant now)
     {
-        switch (message)
+        Action handle = message switch
         {
-            case BeatHeard beat: OnHeartbeat(beat); break;
-            case PeerSighted sighting: _signs.TryAdd(sighting.Boot, sighting.Sequence, sighting.At, _isHost); break;
-            case PowerAnswered power: OnPowerRead(power, now); break;
-            case ProbeAnswered probe: OnProbeEnded(probe); break;
-            case BootKnown known: OnBootKnown(known, now); break;
-        }
+            BeatHeard beat => () => OnHeartbeat(beat),
+            PeerSighted sighting => () => _signs.TryAdd(sighting.Boot, sighting.Sequence, sighting.At, _isHost),
+            PowerAnswered power => () => OnPowerRead(power, now),
+            ProbeAnswered probe => () => OnProbeEnded(probe),
+            BootKnown known => () => OnBootKnown(known, now),
+            // These bring no evidence, and only make queries due.
+            DetectorTick or PowerChangeHinted => static () => { },
+        };
+        handle();
 
         var queries = DueQueries(now);
         if (message is PowerChangeHinted) queries |= _queries.ForHint(now, _isHost);

@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 
 /// <summary>This member has probed each voter's etcd, its own included.</summary>
 /// <param name="Unanswered">The voters that have not answered.</param>
-public sealed record VotersProbed(ImmutableArray<MemberName> Unanswered) : QuorumMessage;
+public sealed record VotersProbed(ImmutableArray<MemberName> Unanswered) : LocalReport;
 
 /// <summary>The voters whose etcd does not answer this member. No fence depends on that.</summary>
 public static class SilentVoters

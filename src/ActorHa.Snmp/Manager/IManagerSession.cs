@@ -3,7 +3,7 @@ using ActorHa.Snmp.Security;
 namespace ActorHa.Snmp.Manager;
 
 /// <summary>The meaning of a received datagram for the pending request.</summary>
-internal abstract record DatagramOutcome
+internal closed record DatagramOutcome
 {
     /// <summary>The datagram is ignored.</summary>
     public sealed record Dropped(DropReason Reason, string Why) : DatagramOutcome;

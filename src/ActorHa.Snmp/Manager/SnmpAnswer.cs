@@ -3,7 +3,7 @@ using ActorHa.Snmp.Security;
 namespace ActorHa.Snmp;
 
 /// <summary>The outcome of a request. Faults are returned, never thrown.</summary>
-public abstract record SnmpAnswer
+public closed record SnmpAnswer
 {
     private SnmpAnswer() { }
 

@@ -33,7 +33,7 @@ internal sealed class ExecutorBench
         return this;
     }
 
-    public ExecutorBench Hear(FenceMessage message, double waited = 0, PeerView? newest = null)
+    public ExecutorBench Hear(ExecutorMessage message, double waited = 0, PeerView? newest = null)
     {
         Effects = _walk.Receive(message, Now, Cast.Sec(waited), newest);
         All.AddRange(Effects);

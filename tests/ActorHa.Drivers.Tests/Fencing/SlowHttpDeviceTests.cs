@@ -160,7 +160,7 @@ public sealed class SlowHttpDeviceTests
     {
         var stamp = device.Stamp();
         var turnEnds = Now + Timers.TakeoverAfter;
-        FenceMessage message = new FenceOrdered(order);
+        ExecutorMessage message = new FenceOrdered(order);
         for (var steps = 0; steps < 20; steps++)
         {
             var effects = executor.Receive(message, Now);
@@ -176,7 +176,7 @@ public sealed class SlowHttpDeviceTests
         throw new InvalidOperationException("the executor does not finish");
     }
 
-    private async Task<FenceMessage> CarryOutAsync(FenceEffect effect, IFenceDevice device, SwitchStamp? stamp)
+    private async Task<ExecutorMessage> CarryOutAsync(FenceEffect effect, IFenceDevice device, SwitchStamp? stamp)
     {
         if (effect is ReadPower) return new PowerRead(Now, await device.ReadAsync(Patience, default));
         if (effect is WakeFencer wake)

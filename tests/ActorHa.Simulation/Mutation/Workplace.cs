@@ -45,7 +45,7 @@ public sealed class Workplace : IDisposable
         var response = Path.Combine(folder, "core.rsp");
         File.WriteAllLines(response,
         [
-            "-nostdlib+", "-target:library", "-nullable:enable", "-langversion:15", "-optimize+", "-deterministic", "-nologo", "-warn:0",
+            "-nostdlib+", "-target:library", "-nullable:enable", "-optimize+", "-deterministic", "-nologo", "-warn:0",
             $"-out:\"{Path.Combine(folder, "ActorHa.Core.dll")}\"",
             .. references.Select(r => $"-r:\"{r}\""),
             .. sources.Append(mutated).Append(usings).Select(s => $"\"{s}\""),

@@ -34,19 +34,20 @@ internal sealed class FenceBox(WorldModel world, SimMember member, SimMember tar
         foreach (var effect in _fencer.Receive((FenceMessage)message, member.Machine.Now, member.Waited, member.Heart.View(target)))
         {
             if (_life != member.Life) return;
-            switch (effect)
+            Action execute = effect switch
             {
-                case ReportFence progress: member.Tell(new FenceProgressReported(target.Name, progress.Report)); break;
-                case ReportFalseOff found: member.Tell(new FalseOffReported(target.Name, found.Finding)); break;
-                case WakeFencer wake: member.PostLater(wake.After, this, new FenceTick()); break;
-                case ScheduleStallCheck stall: member.PostLater(stall.After, this, new StallCheck()); break;
-                case ReadPower reading: Read(reading.Level, answer => answer); break;
-                case ReadPowerForWatcher: Read(HostFencer.FirstLevel, answer => new WatchedPowerRead(answer)); break;
-                case SendPowerOff off: PowerOff(off); break;
-                case SendPowerOn on: PowerOn(world.FenceLevels[on.Level]); break;
-                case CheckProtection check: Check(check); break;
-                case ScheduleProtectionCheck next: ScheduleCheck(next.After); break;
-            }
+                ReportFence progress => () => member.Tell(new FenceProgressReported(target.Name, progress.Report)),
+                ReportFalseOff found => () => member.Tell(new FalseOffReported(target.Name, found.Finding)),
+                WakeFencer wake => () => member.PostLater(wake.After, this, new FenceTick()),
+                ScheduleStallCheck stall => () => member.PostLater(stall.After, this, new StallCheck()),
+                ReadPower reading => () => Read(reading.Level, answer => answer),
+                ReadPowerForWatcher => () => Read(HostFencer.FirstLevel, answer => new WatchedPowerRead(answer)),
+                SendPowerOff off => () => PowerOff(off),
+                SendPowerOn on => () => PowerOn(world.FenceLevels[on.Level]),
+                CheckProtection check => () => Check(check),
+                ScheduleProtectionCheck next => () => ScheduleCheck(next.After),
+            };
+            execute();
         }
     }
 

@@ -72,7 +72,4 @@ public sealed partial class SimMember
 
     /// <summary>A message that an actor writes to itself each time it has set this: it has waited since its time was.</summary>
     internal SimTimer Reminder(ILetterBox to, object message) => new(_world, this, due => Post(to, message, due));
-
-    /// <summary>Runs the engine after it has stored the reports of VMs.</summary>
-    private sealed record ReportsStored : QuorumMessage;
 }

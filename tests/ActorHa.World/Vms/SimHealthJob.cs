@@ -61,12 +61,13 @@ internal sealed class SimHealthJob(WorldModel world, SimMember member) : ILetter
         Machine.Processes.ForEach(Report);
         foreach (var effect in _monitor.Step(mind.State, mind.View, Machine.Now))
         {
-            switch (effect)
+            Action execute = effect switch
             {
-                case SayGuests say: member.Tell(say.Said); break;
-                case ResumeGuest resume: Resume(resume.Vm); break;
-                case RunProbe run: Run(run); break;
-            }
+                SayGuests say => () => member.Tell(say.Said),
+                ResumeGuest resume => () => Resume(resume.Vm),
+                RunProbe run => () => Run(run),
+            };
+            execute();
         }
         var soonest = Machine.Now + HealthMonitor.ShortestStep;
         if (_monitor.NextStep is { } next) StepAt(next > soonest ? next : soonest);

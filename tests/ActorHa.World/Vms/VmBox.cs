@@ -20,18 +20,19 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
         if (message is VmOrdered o) _order = o.Order.Index;
         foreach (var effect in watch.Receive((VmMessage)message, _machine.Now, Disks()))
         {
-            switch (effect)
+            Action execute = effect switch
             {
-                case ReportVm s: member.Tell(new VmStatusReported(vm, s.Seen)); break;
-                case ScanForVm: LookSoon(); break;
-                case WakeVm w: member.PostLater(w.After, this, Tick); break;
-                case PollVm p: member.PostLater(p.After, this, Poll); break;
-                case MigrateVm m: (_migrations ??= new(world, member, vm, this)).Execute(m.Order); break;
-                case ReplicateVm r: Replicate(r.Order); break;
-                case StopReplicatingVm: _replication!.Stop(); break;
-                case StartVm s: Start(s); break;
-                case StopVm s: Stop(s.Grace); break;
-            }
+                ReportVm s => () => member.Tell(new VmStatusReported(vm, s.Seen)),
+                ScanForVm => () => LookSoon(),
+                WakeVm w => () => member.PostLater(w.After, this, Tick),
+                PollVm p => () => member.PostLater(p.After, this, Poll),
+                MigrateVm m => () => (_migrations ??= new(world, member, vm, this)).Execute(m.Order),
+                ReplicateVm r => () => Replicate(r.Order),
+                StopReplicatingVm => () => _replication!.Stop(),
+                StartVm s => () => Start(s),
+                StopVm s => () => Stop(s.Grace),
+            };
+            execute();
         }
     }
 

@@ -93,23 +93,24 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     /// The failure detector's current view of the target. A sign of life that is still queued behind an order must count before the command
     /// is sent. Null = use only the views received as messages.
     /// </param>
-    public IReadOnlyList<FenceEffect> Receive(FenceMessage message, Instant now, TimeSpan waited = default, PeerView? newest = null)
+    public IReadOnlyList<FenceEffect> Receive(ExecutorMessage message, Instant now, TimeSpan waited = default, PeerView? newest = null)
     {
         _effects = [];
         if (waited > View.TooLate) _lateAt = now;
         var hasQueuedView = newest is not null && newest != _peer;
         if (hasQueuedView && message is not TargetSeen) OnPeerView(newest!, now);
 
-        switch (message)
+        Action handle = message switch
         {
-            case FenceTarget target: OnTarget(target, now); break;
-            case DeviceMeasured measured: _speed.Checked(measured.RoundTrip); break;
-            case FenceOrdered ordered: OnOrdered(ordered, now); break;
-            case TargetSeen seen: OnPeerView(newest ?? seen.View, now); break;
-            case PowerCommandEnded outcome: OnCommandEnded(outcome, now); break;
-            case PowerRead read: OnReading(read, now); break;
-            case FenceTick: OnTick(now); break;
-        }
+            FenceTarget target => () => OnTarget(target, now),
+            DeviceMeasured measured => () => _speed.Checked(measured.RoundTrip),
+            FenceOrdered ordered => () => OnOrdered(ordered, now),
+            TargetSeen seen => () => OnPeerView(newest ?? seen.View, now),
+            PowerCommandEnded outcome => () => OnCommandEnded(outcome, now),
+            PowerRead read => () => OnReading(read, now),
+            FenceTick => () => OnTick(now),
+        };
+        handle();
         return _effects;
     }
 

@@ -1,10 +1,13 @@
 namespace ActorHa.Core;
 
 /// <summary>An input to the fencer of one host.</summary>
-public abstract record FenceMessage;
+public closed record FenceMessage;
+
+/// <summary>An input that <see cref="HostFencer"/> passes on to its <see cref="FenceExecutor"/>.</summary>
+public closed record ExecutorMessage : FenceMessage;
 
 /// <summary>The order that currently follows from the journal; null = none.</summary>
-public sealed record FenceOrdered(FenceOrder? Order) : FenceMessage;
+public sealed record FenceOrdered(FenceOrder? Order) : ExecutorMessage;
 
 /// <summary>The host's newest boot according to the journal. Readings requested before it was learned prove nothing about it.</summary>
 /// <param name="Incarnation">That boot.</param>
@@ -14,7 +17,7 @@ public sealed record FenceOrdered(FenceOrder? Order) : FenceMessage;
 /// Whether a host that responds is powered off anyway once its agent has been down for <c>agent-grace</c>. This is not part of the order,
 /// so that a changed policy does not execute the order again.
 /// </param>
-public sealed record FenceTarget(Incarnation Incarnation, int Levels, Timers Timers, bool AgentLost) : FenceMessage
+public sealed record FenceTarget(Incarnation Incarnation, int Levels, Timers Timers, bool AgentLost) : ExecutorMessage
 {
     /// <summary>What the journal has of the host's power before its fence; null if no policy depends on that.</summary>
     public Power? Recorded { get; init; }
@@ -35,25 +38,25 @@ public sealed record FenceTarget(Incarnation Incarnation, int Levels, Timers Tim
 }
 
 /// <summary>A reading of all plugs of the level: off only when all are off.</summary>
-public sealed record PowerRead(Instant Asked, PowerReading Reading, int Level = 0) : FenceMessage;
+public sealed record PowerRead(Instant Asked, PowerReading Reading, int Level = 0) : ExecutorMessage;
 
 /// <summary>The outcome of a power command.</summary>
 /// <param name="Answered">It cannot take effect later: it was acknowledged, refused, or never sent.</param>
 /// <param name="Refused">The device refused it, or it was not sent.</param>
 /// <param name="Detail">Text for the operator.</param>
-public sealed record PowerCommandEnded(bool Answered, bool Refused, string Detail) : FenceMessage;
+public sealed record PowerCommandEnded(bool Answered, bool Refused, string Detail) : ExecutorMessage;
 
 /// <summary>How long a reading took in the newest check of the host's fencing.</summary>
-public sealed record DeviceMeasured(TimeSpan RoundTrip) : FenceMessage;
+public sealed record DeviceMeasured(TimeSpan RoundTrip) : ExecutorMessage;
 
 /// <summary>The failure detector's view of the host.</summary>
-public sealed record TargetSeen(PeerView View) : FenceMessage;
+public sealed record TargetSeen(PeerView View) : ExecutorMessage;
 
 /// <summary>Time has passed.</summary>
-public sealed record FenceTick : FenceMessage;
+public sealed record FenceTick : ExecutorMessage;
 
 /// <summary>An effect for the fencer's actor to execute.</summary>
-public abstract record FenceEffect;
+public closed record FenceEffect;
 
 /// <summary>Force the level's plugs off, with the timestamp of the <see cref="FenceSwitching"/> entry.</summary>
 public sealed record SendPowerOff(int Level, long Switch) : FenceEffect;

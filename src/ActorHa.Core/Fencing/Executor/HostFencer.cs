@@ -99,13 +99,13 @@ public sealed class HostFencer(Instant started, Func<string?> fingerprint)
         }
     }
 
-    private FenceMessage? ForExecutor(FenceMessage message) => message switch
+    private ExecutorMessage? ForExecutor(FenceMessage message) => message switch
     {
         // If the executor has left the first level, that level's device is silent or has answered wrongly.
         WatchedPowerRead watched => _level == FirstLevel ? watched.Read : null,
         ProtectionChecked { Protection.RoundTrip: { } roundTrip } => new DeviceMeasured(roundTrip),
         PowerWanted or StallCheck or ProtectionCheckDue or ProtectionChecked => null,
-        _ => message,
+        ExecutorMessage input => input,
     };
 }
 

@@ -90,18 +90,21 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
 
     private void Dispatch(VmMessage message, Instant now)
     {
-        switch (message)
+        Action handle = message switch
         {
-            case VmOrdered ordered: OnOrdered(ordered.Order, now); break;
-            case VmScanned scan: OnScanned(scan, now); break;
-            case VmScanFailed failure: OnScanFailed(failure.Why, now); break;
-            case VmStarted start: OnStarted(start, now); break;
-            case VmStopped stop: OnStopped(stop, now); break;
-            case VmEnded end: OnEnded(end, now); break;
-            case VmMigrated step: OnMigrationStep(step, now); break;
-            case VmReplicated step: OnReplicationStep(step); break;
-            case VmPoll: OnPoll(); break;
-        }
+            VmOrdered ordered => () => OnOrdered(ordered.Order, now),
+            VmScanned scan => () => OnScanned(scan, now),
+            VmScanFailed failure => () => OnScanFailed(failure.Why, now),
+            VmStarted start => () => OnStarted(start, now),
+            VmStopped stop => () => OnStopped(stop, now),
+            VmEnded end => () => OnEnded(end, now),
+            VmMigrated step => () => OnMigrationStep(step, now),
+            VmReplicated step => () => OnReplicationStep(step),
+            VmPoll => () => OnPoll(),
+            // It only lets time pass.
+            VmTick => static () => { },
+        };
+        handle();
     }
 
     private void OnOrdered(VmOrder order, Instant now)

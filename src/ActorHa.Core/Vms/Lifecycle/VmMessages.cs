@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>An input to one VM's supervisor.</summary>
-public abstract record VmMessage;
+public closed record VmMessage;
 
 /// <summary>The order that follows from the journal now.</summary>
 public sealed record VmOrdered(VmOrder Order) : VmMessage;
@@ -67,7 +67,7 @@ public sealed record VmTick : VmMessage;
 public sealed record VmPoll : VmMessage;
 
 /// <summary>An effect for the supervisor's actor to execute.</summary>
-public abstract record VmEffect;
+public closed record VmEffect;
 
 /// <summary>Start the process.</summary>
 public sealed record StartVm(Epoch Epoch, string Definition) : VmEffect

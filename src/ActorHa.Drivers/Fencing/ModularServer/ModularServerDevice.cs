@@ -156,7 +156,6 @@ public sealed class ModularServerDevice : IFenceDevice
             SnmpAnswer.Refused refused => new SwitchAnswer(SwitchResult.Unanswered, $"{refused.Detail} (not signed, so not relied on)"),
             SnmpAnswer.NoAnswer { Sent: false } none => new SwitchAnswer(SwitchResult.NotSent, none.Why),
             SnmpAnswer.NoAnswer none => new SwitchAnswer(SwitchResult.Unanswered, none.Why),
-            var other => throw new System.Diagnostics.UnreachableException($"no switching answer for {other}"),
         };
     }
 
