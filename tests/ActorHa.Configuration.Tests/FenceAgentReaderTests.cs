@@ -54,20 +54,22 @@ public sealed class FenceAgentReaderTests
         const string level = "\ncluster.hosts.applejack.fencing = [ { device = ims, plug = 1 }, [ { device = ims, plug = 3 }, { device = ipmi, plug = 1 } ] ]";
         Assert.Equal(
             [$"c.conf:12:106: cluster.hosts.applejack.fencing[3].device: found ipmi, whose report of power off is not trusted: {why}, expected a trusted device, or trust-off = yes on this one (a fencing level without proof would leave the VMs waiting for a manual confirmation)"],
-            ClusterErrors(Device($"agent = {agent}") + level));
-        Assert.Empty(ClusterErrors(Device($"agent = {agent}, trust-off = yes") + level));
-        Assert.Empty(ClusterErrors(Device("agent = fence_ipmilan") + level));
+            Faults($"agent = {agent}"));
+        Assert.Empty(Faults($"agent = {agent}, trust-off = yes"));
+        Assert.Empty(Faults("agent = fence_ipmilan"));
+
+        static IEnumerable<string> Faults(string device) =>
+            ClusterConfigReader.Parse(Device(device) + level, "c.conf").Doubts.Faults.Select(fault => $"{fault}");
     }
 
     [Fact]
     public void All_that_is_wrong_with_the_fencing_of_a_site_is_told_at_once() => Assert.Equal(
         [
-            // An agent that does not exist as a name, a missing option, a level without proof, one slot for two hosts, a
+            // An agent that does not exist as a name, a missing option, one slot for two hosts, a
             // watchdog that takes longer than the take-over may.
             "c.conf:11:54: cluster.devices.ipmi.agent: found ipmilan, expected the name of an agent: fence_ and a-z, 0-9, _ and -",
             "c.conf:12:1: cluster.devices.pdu.agent: found nothing, expected the name of an agent: fence_ and a-z, 0-9, _ and -",
             "c.conf:13:1: cluster.devices.imz.user: found nothing, expected a user name of at most 32 characters",
-            "c.conf:15:48: cluster.hosts.applejack.fencing[1].device: found virsh, whose report of power off is not trusted: fence_virsh reports off for every state but five: crashed, in shutdown, suspended too, expected a trusted device, or trust-off = yes on this one (a fencing level without proof would leave the VMs waiting for a manual confirmation)",
             "c.conf:16:64: cluster.hosts.rainbowdash.fencing[1].plug: found plug a of virsh, which is applejack's, expected a plug of its own (switching off one host would switch off the other)",
             "c.conf:17:48: cluster.hosts.rainbowdash.watchdog.timeout: found takeover-within = 1m, timeout = 1m, quorum-timeout = 6s, expected takeover-within >= (quorum-timeout + 3 × timeout) + 1 % = 188s (this host's VMs may fail over only after its watchdog is certain to have reset it)",
         ],

@@ -34,11 +34,13 @@ public sealed class HttpDeviceTests
         Assert.Contains(error, $"{Assert.Single(Read(device, fencing).Errors)}");
 
     [Fact]
-    public void The_agent_fence_redfish_still_works_with_a_warning()
+    public void The_agent_fence_redfish_needs_trust_off_but_a_configuration_in_force_stays_valid()
     {
-        var read = Read("driver = fence-agent, agent = fence_redfish", "{ device = d, plug = \"-\" }");
-        Assert.Empty(read.Errors);
-        Assert.Contains(read.Doubts.Warnings, warning => $"{warning}".Contains("driver = redfish"));
+        const string agent = "driver = fence-agent, agent = fence_redfish", plug = "{ device = d, plug = \"-\" }";
+        var read = Read(agent, plug);
+        Assert.NotNull(read.Config);
+        Assert.Contains("the driver redfish", $"{Assert.Single(read.Doubts.Faults)}");
+        Assert.Empty(Read($"{agent}, trust-off = yes", plug).Doubts.Faults);
     }
 
     private static ClusterConfigResult Read(string device, string fencing) =>

@@ -108,7 +108,7 @@ public static class ClusterConfigReader
                 $"a limit, and shutdown = {ConfigDiff.Word(policies.Shutdown)}", "shutdown = freeze",
                 $"with {ConfigDiff.Word(policies.Shutdown)}, VMs move at once and never wait");
         var devices = FenceDeviceReader.Read(cluster, doubts);
-        var hosts = ReadHosts(cluster, devices, timers);
+        var hosts = ReadHosts(cluster, devices, timers, doubts);
         var witnesses = ReadWitnesses(cluster, hosts);
         var entries = cluster.NamedEntries("vms", ReferenceConfig.Template("vm"));
         var vms = entries.ToImmutableSortedDictionary(e => new VmName(e.Name), e => VmReader.Read(e.Section, hosts, doubts));
@@ -176,14 +176,14 @@ public static class ClusterConfigReader
     };
 
     private static ImmutableSortedDictionary<MemberName, HostConfig> ReadHosts(
-        Section cluster, ImmutableSortedDictionary<string, DeviceConfig> devices, Timers timers)
+        Section cluster, ImmutableSortedDictionary<string, DeviceConfig> devices, Timers timers, ConfigWarnings doubts)
     {
         var owners = new Dictionary<(DeviceConfig, string), string>();
         return cluster.NamedEntries("hosts", ReferenceConfig.Template("host")).ToImmutableSortedDictionary(
             e => new MemberName(e.Name),
             e => new HostConfig(
                 e.Section.Size("memory", Mebibyte, MaxMemory) / Mebibyte,
-                FencingReader.Read(e.Section, e.Name, devices, owners),
+                FencingReader.Read(e.Section, e.Name, devices, owners, doubts),
                 WatchdogReader.Read(e.Section, timers)));
     }
 

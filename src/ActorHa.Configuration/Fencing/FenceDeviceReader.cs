@@ -38,9 +38,6 @@ internal static class FenceDeviceReader
                 devices.Add(name,
                     new(driver, read(section).ToImmutableSortedDictionary(o => o.Item1, o => o.Item2, StringComparer.Ordinal)));
                 if (driver == "modular-server") LookAtPort(section, devices[name], doubts);
-                if (devices[name].Options.GetValueOrDefault("agent") == "fence_redfish")
-                    doubts.Warn(section.OriginOf("agent"), section.PathOf("agent"), "fence_redfish", "driver = redfish",
-                        "on OpenBMC this agent can report off for a running host, whose VMs then run twice");
                 continue;
             }
             devices.Add(name, new("", ImmutableSortedDictionary<string, string>.Empty)); // known by name, so that plugs are not blamed

@@ -15,9 +15,10 @@ internal static class FencingReader
     /// <param name="owners">
     /// The host of each plug read so far. Devices are compared by their settings, so two names for one device count as one.
     /// </param>
+    /// <param name="doubts">Gets the plugs that can prove nothing.</param>
     public static ImmutableArray<FenceLevel> Read(
         Section host, string name, ImmutableSortedDictionary<string, DeviceConfig> devices,
-        Dictionary<(DeviceConfig, string), string> owners)
+        Dictionary<(DeviceConfig, string), string> owners, ConfigWarnings doubts)
     {
         var plugs = 0;
         var levels = ImmutableArray.CreateBuilder<FenceLevel>();
@@ -61,8 +62,10 @@ internal static class FencingReader
                 section.Refuse("plug", $"plug {plug.Plug} of {plug.Device}, which is {owner}'s", "a plug of its own",
                     "switching off one host would switch off the other");
             // A level is proven only if all its plugs are, so one untrusted plug makes the whole level useless.
+            // An agent can lose its trust with a release, so a configuration in force stays valid.
             else if (FenceAgentReader.WhyNoProof(config) is { } why)
-                section.Refuse("device", $"{plug.Device}, whose report of power off is not trusted: {why}",
+                doubts.Fault(section.OriginOf("device"), section.PathOf("device"),
+                    $"{plug.Device}, whose report of power off is not trusted: {why}",
                     "a trusted device, or trust-off = yes on this one",
                     "a fencing level without proof would leave the VMs waiting for a manual confirmation");
             owners.TryAdd((config, plug.Plug), name);

@@ -32,7 +32,6 @@ public static class TrustedFenceAgents
         ["fence_ilo4"] = "is fence_ipmilan",
         ["fence_ilo5"] = "is fence_ipmilan",
         ["fence_imm"] = "is fence_ipmilan",
-        ["fence_redfish"] = "reports off only when PowerState is Off; what is unclear is on",
         ["fence_ilo"] = "reads the value in HOST_POWER",
         ["fence_ilo2"] = "is fence_ilo",
         ["fence_ilo_moonshot"] = "reads the value in the node's own row",
@@ -54,6 +53,7 @@ public static class TrustedFenceAgents
     private static readonly ImmutableSortedDictionary<string, string> Untrusted = new Dictionary<string, string>
     {
         ["fence_intelmodular"] = AllButOn + ", an absent slot too (the driver modular-server reads the same chassis)",
+        ["fence_redfish"] = "believes OpenBMC when that reports a running system as off (the driver redfish reads the same BMC)",
         ["fence_apc"] = "reports off for a powered outlet whose name has a word that begins with OFF: FRONT OFFICE",
         ["fence_apc_snmp"] = AllButOn,
         ["fence_tripplite_snmp"] = AllButOn,
