@@ -75,7 +75,7 @@ END
 
 # create_cluster DRIVER KIND…
 create_cluster() {
-  local joins kind began=$SECONDS
+  local host joins kind began=$SECONDS
   configuration "$@" | run_on witness 'cat >site.conf'
   run_on witness actorha init --config site.conf --yes --host applejack=192.0.2.11 --host rainbowdash=192.0.2.12 \
     --witness witness=192.0.2.13 >"$lab/init.log" </dev/null
@@ -83,7 +83,12 @@ create_cluster() {
   on applejack "${joins[0]}" 2>>"$lab/init.log"
   on rainbowdash "${joins[1]}" 2>>"$lab/init.log"
   # On an emulated kernel QEMU can take longer than the default 10 s to load Ceph's libraries.
-  [ "$1" != qemu ] || on "${hosts[*]}" 'echo "member.qemu.start-timeout = 60s" >>/etc/actorha/actorha.conf; systemctl restart actorha-agent'
+  [ "$1" != qemu ] || on "${hosts[*]}" 'echo "member.qemu.start-timeout = 60s" >>/etc/actorha/actorha.conf'
+  # User-mode Linux has no firmware, so a file holds the UUID by which each host's BMC identifies it.
+  for host in "${hosts[@]}"; do
+    on "$host" "mkdir -p /etc/firmware/class/dmi/id; echo $(uuid_of "$host") >/etc/firmware/class/dmi/id/product_uuid
+      echo 'member.sysfs-dir = \"/etc/firmware\"' >>/etc/actorha/actorha.conf; systemctl restart actorha-agent"
+  done
   until on witness 'actorha protect --yes' 2>>"$lab/init.log"; do
     [ $((SECONDS - began)) -lt 600 ] || fail "observe mode cannot be ended: see $lab/init.log"
     sleep 2

@@ -41,7 +41,10 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         await running.AwaitAsync("the agents to be quorate", IsQuorateAsync, patience ?? SetupLimit);
         if (!await running.IsConfiguredAsync())
         {
-            var (text, hasPlugs) = (await File.ReadAllTextAsync(paths.ClusterConf), new Devices.LabDevices(site, paths).AreSmartPlugs);
+            var text = await File.ReadAllTextAsync(paths.ClusterConf);
+            // Neither a smart plug nor a fence agent identifies its host.
+            var hasFenceAgent = text.Contains("driver = fence-agent", StringComparison.Ordinal);
+            var hasPlugs = hasFenceAgent || new Devices.LabDevices(site, paths).AreSmartPlugs;
             var needsDrills = hasPlugs || site.DrilledWatchdogs.Count > 0;
             if (needsDrills) await running.ConfigureWithoutVmsAsync(site, text);
             if (hasPlugs) await running.DrillPlugsAsync(site, progress);

@@ -52,15 +52,22 @@ public sealed class FenceAgentSite : SiteUnderTest
 
     protected override string Agent => Path.Combine(Needs.Artifacts!, "actorha-agent.dll");
 
+    /// <summary>The script with which the agent reads the chassis. Another path would need another drill.</summary>
+    public string SnmpGet => Path.Combine(Paths.Dir, "snmpget");
+
     // fence_intelmodular calls off whatever is not on: only a configuration that takes its word is protected by it.
     protected override async Task BeforeConfigurationAsync()
     {
+        await File.WriteAllTextAsync(SnmpGet, "#!/bin/sh\nexec snmpget \"$@\"\n");
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(SnmpGet, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         var site = new SiteDescription().Chassis;
         var text = await File.ReadAllTextAsync(Paths.ClusterConf);
         var device = $$"""
             ims {
                   driver = fence-agent, agent = fence_intelmodular, trust-off = yes, patience = 20s
                   options { ip = "{{site.Address}}", username = {{site.User}}, snmp_version = 3, snmp_auth_prot = SHA, snmp_sec_level = authNoPriv }
+                  options.snmpget_path = "{{SnmpGet}}"
                 }
             """;
         const string shipped = "ims { driver = modular-server, address = \"192.168.41.2\", user = snmpv3user, auth = SHA, level = authNoPriv }";

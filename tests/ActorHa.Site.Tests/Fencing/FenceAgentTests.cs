@@ -25,16 +25,15 @@ public sealed class FenceAgentTests(FenceAgentSite site, ITestOutputHelper outpu
     public async Task With_an_agent_that_takes_seven_seconds_a_call_one_member_gives_the_proof_in_three_calls()
     {
         // The agent runs this several times; it waits once for each run. $PPID is always 1, and members share other process IDs.
-        var slow = Path.Combine(Site.Paths.Dir, "slow-snmpget");
+        var slow = Site.SnmpGet;
         await File.WriteAllTextAsync(slow, $"""
             #!/bin/sh
             read _ _ _ run _ </proc/self/stat
             mkdir {slow}.$run.$(cut -d ' ' -f 22 /proc/$run/stat) 2>&- && sleep 6.7
             exec snmpget "$@"
             """);
-        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(slow, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         var text = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
-        await Site.ConfigureAsync($"{text}\ncluster.devices.ims {{ patience = 30s, options.snmpget_path = \"{slow}\" }}\n");
+        await Site.ConfigureAsync($"{text}\ncluster.devices.ims.patience = 30s\n");
         long? call = null;
         async Task<bool> HasMeasuredAsync(string member) =>
             (call = (await Running.StatusAsync(member))?.Members.Single(m => m.Name == "applejack").Protection?.RoundTripMs) > 6500;

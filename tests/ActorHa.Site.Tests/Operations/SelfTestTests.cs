@@ -84,7 +84,7 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
         Assert.DoesNotContain("clean-up is not complete", text);
         var after = (await Site.StatusAsync("witness"))!;
         Assert.All(after.Members, member => Assert.True(member is { FenceRequest: null, Verdict: "alive" }, $"{member}"));
-        Assert.Equal(2, after.Alarms.Count(alarm => alarm.Because.Contains("level 2 is disarmed", StringComparison.Ordinal)));
+        Assert.Equal(2, after.Alarms.Count(alarm => alarm.Because.Contains("level 2 counts only after a drill", StringComparison.Ordinal)));
     }
 
     [SiteFact("script")]
@@ -112,7 +112,9 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
 
     private async Task AwaitHealthAsync()
     {
-        await StatusAsync("witness", "health", status => status.IsHealthy());
+        // The self-test itself drills a later fence level.
+        static bool IsOther(AlarmDto alarm) => !alarm.Because.Contains("level 2 counts only after a drill", StringComparison.Ordinal);
+        await StatusAsync("witness", "health", status => (status with { Alarms = [.. status.Alarms.Where(IsOther)] }).IsHealthy());
         await Site.AwaitAsync("all members to answer", AllAnswerAsync, Generous);
 
         async Task<bool> AllAnswerAsync() =>
