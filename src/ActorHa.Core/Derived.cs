@@ -233,6 +233,9 @@ internal readonly record struct ConfiguredHost(MemberName Host, HostState State)
     /// <summary>See <see cref="Arming.Fingerprint"/>.</summary>
     public required string Fingerprint { get; init; }
 
+    /// <summary>See <see cref="Arming.WhyUnverified(ClusterState, MemberName)"/>.</summary>
+    public required string Unverified { get; init; }
+
     /// <summary>See <see cref="Arming.WhyNot"/>.</summary>
     public required string Unarmed { get; init; }
 }

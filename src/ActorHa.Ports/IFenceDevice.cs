@@ -104,7 +104,7 @@ public sealed record ProtectionCheck(bool Ready, string Detail, TimeSpan RoundTr
     /// <summary>The device has shown the host's own UUID, serial number or network address, so the plug cannot be another host's.</summary>
     public bool IdentifiesHost { get; init; }
 
-    /// <summary>The device's GUID if it is no member's UUID. The plug then counts only after a drill.</summary>
+    /// <summary>The device's GUID if it is no member's UUID, or <see cref="Bmcs.NoGuid"/>. The plug then needs a drill.</summary>
     public string? ForeignGuid { get; init; }
 
     /// <summary>A setting that should be changed although fencing works, with its remedy; null = none.</summary>

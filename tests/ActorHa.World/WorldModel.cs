@@ -198,6 +198,9 @@ public sealed class WorldModel
         Run(settle);
     }
 
+    /// <summary>Whether a run begins with the record of each outlet's drill. Set it before the boot.</summary>
+    public bool AreOutletsDrilled { get; set; } = true;
+
     /// <summary>Installs these fence levels. Call it once, before the boot.</summary>
     public void UseDevices(IReadOnlyList<DeviceKind> levels)
     {

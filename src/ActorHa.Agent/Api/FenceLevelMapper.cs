@@ -23,6 +23,9 @@ internal static class FenceLevelMapper
     {
         var devices = level.Plugs.Select(plug => s.Config.Devices[plug.Device]);
         var drivers = devices.Select(device => Path.GetFileName(device.Options.GetValueOrDefault("agent", device.Driver))).Distinct();
-        return new($"level {number + 1} ({string.Join(" + ", drivers)})", FenceLevels.IsDrilled(s, host, number));
+        return new($"level {number + 1} ({string.Join(" + ", drivers)})", Arming.IsDrilled(s, host, number))
+        {
+            AwaitsDrill = FenceLevels.AwaitsDrill(s, host, number),
+        };
     }
 }

@@ -65,13 +65,14 @@ public static class ForecastMapper
         if (WatchdogProtection.IsAllOf(s.Config.Hosts[forecast.Host]))
             return WatchdogProtection.WhyNot(s, forecast.Host) is { } why ? $"it cannot be fenced reliably: {why}" : null;
         var needsPerson = ReliesOnBmcs(s, forecast) && PulledCordSeconds(s, forecast) is null;
-        return needsPerson && !s.Config.Accepts(Bmcs.Risk, forecast.Host.Value)
-            ? $"after a pulled cord its BMC is silent too, and its VMs wait for actorha fence confirm {forecast.Host}"
-            : null;
+        if (!needsPerson || s.Config.Accepts(Bmcs.Risk, forecast.Host.Value)) return null;
+        var waits = $"after a pulled cord its BMC is silent too, and its VMs wait for actorha fence confirm {forecast.Host}";
+        if (FenceLevels.FirstDisarmed(s, forecast.Host) is not { } level) return waits;
+        return $"{waits}; {Arming.WhyDisarmed(s, forecast.Host, level)}";
     }
 
     private static bool ReliesOnBmcs(ClusterState s, HostForecast forecast) =>
-        forecast.WatchdogWait is null && Bmcs.AreAllOf(s.Config, s.Config.Hosts[forecast.Host]);
+        forecast.WatchdogWait is null && Bmcs.AreAllArmedOf(s, forecast.Host);
 
     private static int? PulledCordSeconds(ClusterState s, HostForecast forecast)
     {

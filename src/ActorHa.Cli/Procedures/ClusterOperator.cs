@@ -125,9 +125,9 @@ internal sealed class ClusterOperator(CommandContext call)
 
     public static bool IsOnItsWay(VmDto vm) => vm is { Move: not null } or { State: VmState.Assigned or VmState.Starting };
 
-    /// <summary>Whether a host's fence device has passed a check, was never drilled, and does not count: a new smart plug.</summary>
+    /// <summary>Whether a host cannot be fenced by a device until its first fence level has been drilled.</summary>
     public static bool NeedsFirstDrill(MemberDto host) =>
-        host.Protection is { Ready: false, IsDrilled: false, Drill: null, ProvenAgeMs: not null };
+        host.Protection is { Ready: false, Levels: [{ AwaitsDrill: true }, ..], ProvenAgeMs: not null };
 
     private async Task<string?> WhyNotReadyAsync(StatusDto status, IReadOnlyList<string> undrilled)
     {
@@ -141,8 +141,9 @@ internal sealed class ClusterOperator(CommandContext call)
             Members = [.. status.Members.Select(AsDrilled)],
             Alarms = [.. status.Alarms.Where(alarm => alarm.Name != "watchdog")],
         };
-        // Any other host that cannot be fenced is still not ready.
-        if (status.Members.Any(AwaitsDrill))
+        // A later level that awaits its drill prevents no failover. Any other host that cannot be fenced is still not ready.
+        var hasUndrilledLevel = status.Members.Any(member => member.Protection?.Levels?.Any(level => level.AwaitsDrill) == true);
+        if (hasUndrilledLevel || status.Members.Any(AwaitsDrill))
             afterDrills = afterDrills with { Alarms = [.. afterDrills.Alarms.Where(alarm => alarm.Name != "not-protected")] };
         if (afterDrills.WhyUnhealthy() is { } unhealthy) return unhealthy;
         if (status.Members.FirstOrDefault(member => member.Verdict != "alive") is { } away) return $"{away.Name} is {away.Verdict}";

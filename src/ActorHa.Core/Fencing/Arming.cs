@@ -14,15 +14,47 @@ public static class Arming
     /// <summary>Empty when fencing of the host is armed, else why it is not.</summary>
     public static string WhyNot(ClusterState s, MemberName host) => s.Derived.Find(host)?.Unarmed ?? NoDevice;
 
-    /// <summary>Why a fence level must not be used; null if it may. A new drill of it goes ahead.</summary>
+    /// <summary>Why no fence level of the host may be used, not even in a drill; empty if one may.</summary>
+    internal static string WhyUnverified(ClusterState s, MemberName host) => s.Derived.Find(host)?.Unverified ?? NoDevice;
+
+    /// <summary>Why a fence level must not be used; null if it may. A drill of it goes ahead.</summary>
     public static string? WhyDisarmed(ClusterState s, MemberName host, int level)
     {
-        if (LastDrill(s, host, level) is not { HasCut: false } last || s.Host(host).IsBeingCutInDrill) return null;
-        if (last.ForeignGuid is not null)
-            return $"its fence level {level + 1} counts only after a drill, because its BMC's GUID is not the host's UUID: "
-                + $"make sure that the address is no other machine's, and run actorha fence drill {host}";
-        return $"its fence level {level + 1} is disarmed, because it has failed a drill or has reported power off while the host ran: "
-            + $"check its plug and the host's power cords, and run actorha fence drill {host}";
+        if (s.Host(host).IsBeingCutInDrill) return null;
+        var last = LastDrill(s, host, level);
+        if (last is { HasCut: false, ForeignGuid: null })
+            return $"its fence level {level + 1} is disarmed, because it has failed a drill or has reported power off while the host ran: "
+                + $"check its plug and the host's power cords, and run actorha fence drill {host}";
+        if (!NeedsDrill(s, host, level)) return null;
+        var drillFirst = $"its fence level {level + 1} counts only after a drill";
+        if (last?.ForeignGuid is not { } guid) return $"{drillFirst} (actorha fence drill {host})";
+        var reason = guid == Bmcs.NoGuid ? "no GUID shows that the BMC is this host's" : "its BMC's GUID is not the host's UUID";
+        return $"{drillFirst}, because {reason}: make sure that the address is no other machine's, and run actorha fence drill {host}";
+    }
+
+    /// <summary>Whether the level has cut this machine's power in a drill.</summary>
+    public static bool IsDrilled(ClusterState s, MemberName host, int level)
+    {
+        var h = s.Host(host);
+        var drilled = LastDrill(s, host, level);
+        if (drilled is { HasCut: false }) return false;
+        if (level == HardwareRules.SmartPlugLevel(s.Config, host)) return AreSmartPlugsDrilled(s, host);
+        if (drilled is not null) return Machine.Of(h).IsSameAs(new(drilled.Macs));
+        // A drill before 0.6.0 does not say what gave its proof, so it counts only where nothing else could.
+        var isOnlyProof = s.Config.Hosts[host] is { Fencing.Length: 1, Watchdog: null } && h.DrilledLevels.IsEmpty;
+        return isOnlyProof && h.Drilled is { Grade: not DrillGrade.Failed } passed && passed.Index > h.ArmingChanged;
+    }
+
+    /// <summary>
+    /// Whether the level cannot identify its host, and has not cut it in a drill. No check shows that an outlet feeds this host, or that
+    /// the host has no second cord and no UPS.
+    /// </summary>
+    internal static bool NeedsDrill(ClusterState s, MemberName host, int level)
+    {
+        var devices = s.Config.Hosts[host].Fencing[level].Plugs.Select(plug => s.Config.Devices.GetValueOrDefault(plug.Device));
+        var canIdentify = devices.All(device => device is not null && FenceDriverTraits.Of(device).CanIdentifyHost);
+        var isIdentified = canIdentify && LastDrill(s, host, level)?.ForeignGuid is null;
+        return !isIdentified && !IsDrilled(s, host, level);
     }
 
     /// <summary>What the newest drill of a level's present plugs has shown; null if there was none.</summary>
@@ -30,9 +62,13 @@ public static class Arming
     {
         var drilled = s.Host(host).DrilledLevels;
         if (drilled.IsEmpty) return null;
-        var plugs = Plugs(s, s.Config.Hosts[host].Fencing[level]);
-        return drilled.FirstOrDefault(known => known.Plugs == plugs);
+        var plugs = WithoutTuning(Plugs(s, s.Config.Hosts[host].Fencing[level]));
+        return drilled.LastOrDefault(known => WithoutTuning(known.Plugs) == plugs);
     }
+
+    /// <summary>The name under which the journal keeps what is known of a level's present plugs.</summary>
+    internal static string RecordedPlugs(ClusterState s, MemberName host, int level) =>
+        LastDrill(s, host, level)?.Plugs ?? Plugs(s, s.Config.Hosts[host].Fencing[level]);
 
     /// <summary>Computes <see cref="Fingerprint"/> and <see cref="WhyNot"/>.</summary>
     internal static ConfiguredHost Work(ClusterState s, MemberName host)
@@ -40,17 +76,13 @@ public static class Arming
         var h = s.Host(host);
         var print = Print(s, s.Config.Hosts[host], h);
         if (print.Length > 0) print += HardwareRules.Print(s, host);
+        var unverified = WhyUnverified(s, host, print);
         return new(host, h)
         {
             Fingerprint = print,
-            Unarmed = s.Config.Hosts[host].Fencing.IsEmpty ? NoDevice
-                : h.CanSleep.Length > 0 ? $"it could resume from sleep with its VMs running: {h.CanSleep}"
-                : h.Joined == Incarnation.None ? "it never joined"
-                : HardwareRules.WhyUnfit(s, host) is { } unfit ? unfit
-                // The failure detector reads the first level, so no other level can stand in for it.
-                : WhyDisarmed(s, host, HostFencer.FirstLevel) is { } disarmed ? disarmed
-                : h.Armed.Length > 0 && h.Armed == print ? WhyUndrilled(s, host) ?? ""
-                : "its slot or plug has not been verified yet",
+            Unverified = unverified ?? "",
+            // The failure detector reads the first level, so no other level can stand in for it.
+            Unarmed = unverified ?? WhyDisarmed(s, host, HostFencer.FirstLevel) ?? "",
         };
     }
 
@@ -65,12 +97,29 @@ public static class Arming
         return Machine.Of(h).IsSameAs(new([.. macs.Split(',')], hardware.Split('/')[0]));
     }
 
-    /// <summary>No check shows that a plug powers this host, and that no UPS is in between. The drill's own request goes ahead.</summary>
-    private static string? WhyUndrilled(ClusterState s, MemberName host)
+    private static string? WhyUnverified(ClusterState s, MemberName host, string fingerprint)
     {
-        if (HardwareRules.SmartPlugLevel(s.Config, host) is null || AreSmartPlugsDrilled(s, host)) return null;
-        if (s.Host(host).IsBeingCutInDrill) return null;
-        return $"its smart plug counts only after a drill (actorha fence drill {host})";
+        var h = s.Host(host);
+        if (s.Config.Hosts[host].Fencing.IsEmpty) return NoDevice;
+        if (h.CanSleep.Length > 0) return $"it could resume from sleep with its VMs running: {h.CanSleep}";
+        if (h.Joined == Incarnation.None) return "it never joined";
+        if (HardwareRules.WhyUnfit(s, host) is { } unfit) return unfit;
+        return h.Armed.Length > 0 && h.Armed == fingerprint ? null : "its slot or plug has not been verified yet";
+    }
+
+    /// <summary>These options do not change which machine a plug cuts, so a drill's result outlasts a change of them.</summary>
+    private static string WithoutTuning(string plugs)
+    {
+        foreach (var option in (ReadOnlySpan<string>)[",patience=", ",timeout=", ",trust-off="])
+        {
+            while (plugs.IndexOf(option, StringComparison.Ordinal) is >= 0 and var start)
+            {
+                // The next option, or the plug, follows each value.
+                var end = plugs.IndexOfAny([',', ' '], start + 1);
+                plugs = end < 0 ? plugs[..start] : plugs.Remove(start, end - start);
+            }
+        }
+        return plugs;
     }
 
     private static string Print(ClusterState s, HostConfig config, HostState host)
@@ -83,7 +132,7 @@ public static class Arming
     private static string Plugs(ClusterState s, HostConfig config) => string.Join(" | ", config.Fencing.Select(level => Plugs(s, level)));
 
     /// <summary>One level's part of the fingerprint.</summary>
-    internal static string Plugs(ClusterState s, FenceLevel level) => string.Join(" + ", level.Plugs.Select(plug => Plug(s, plug)));
+    private static string Plugs(ClusterState s, FenceLevel level) => string.Join(" + ", level.Plugs.Select(plug => Plug(s, plug)));
 
     private static string Plug(ClusterState s, FencePlug plug) =>
         s.Config.Devices.GetValueOrDefault(plug.Device) is { } d

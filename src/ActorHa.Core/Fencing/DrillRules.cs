@@ -28,9 +28,9 @@ internal static class DrillRules
     {
         if (s.Config.Hosts.GetValueOrDefault(c.Host) is { } config && WatchdogProtection.IsAllOf(config))
             return Decision.Refused($"{c.Host} has only a watchdog: run {WatchdogProtection.DrillCommand(c.Host)}");
-        // That its plugs await a drill is no reason to refuse one.
-        var asIfDrilled = s.With(c.Host, h => h with { SmartPlugsDrilled = Arming.Fingerprint(s, c.Host), DrilledLevels = [] });
-        if (PowerCommands.RefuseOff(asIfDrilled, v, c.Host) is { } refusal) return refusal;
+        if (PowerCommands.RefuseRequest(s, v, c.Host) is { } refusal) return refusal;
+        if (Arming.WhyUnverified(s, c.Host) is { Length: > 0 } unverified)
+            return Decision.Refused(ArmingRules.CannotBeFenced(s, c.Host, unverified));
         if (WhyNotNow(s, v, c.Host, c.Force, c.Disposable) is { } notNow) return Decision.Refused(notNow);
         var level = c.Level ?? FenceLevels.ToDrill(s, c.Host);
         var levels = s.Config.Hosts[c.Host].Fencing.Length;
@@ -67,7 +67,7 @@ internal static class DrillRules
     /// <summary>A plug that has never been shown to be this host's may be that of any other host.</summary>
     private static string? WhyGuestsAreAtRisk(ClusterState s, MemberName host, DrillScope scope)
     {
-        if (scope.IsIdentified || FenceLevels.IsDrilled(s, host, scope.Level)) return null;
+        if (scope.IsIdentified || Arming.IsDrilled(s, host, scope.Level)) return null;
         bool HasGuests(MemberName other) =>
             Presence.Vms(s, other).Any(vm => vm != scope.Guest) || PowerCommands.WhyNotForGuests(s, other) is not null;
         if (s.Config.Hosts.Keys.Where(HasGuests).ToList() is not [_, ..] busy) return null;
@@ -150,7 +150,8 @@ internal static class DrillRules
         List<Event> events = [];
         var armsSmartPlugs = level == HardwareRules.SmartPlugLevel(s.Config, host) && !Arming.AreSmartPlugsDrilled(s, host);
         if (armsSmartPlugs) events.Add(new SmartPlugsDrilled(host, h.Armed));
-        if (d.Scope is not null && !FenceLevels.IsDrilled(s, host, level)) events.Add(FenceLevels.Result(s, host, level, hasCut: true));
+        var isRecorded = Arming.LastDrill(s, host, level) is not null && Arming.IsDrilled(s, host, level);
+        if (d.Scope is not null && !isRecorded) events.Add(FenceLevels.Result(s, host, level, hasCut: true));
         return events.Count == 0 ? null : Decision.Record("plugs-drilled", $"fence level {level + 1} of {host} has cut its power", events);
     }
 

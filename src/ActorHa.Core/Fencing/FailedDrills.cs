@@ -110,7 +110,7 @@ internal static class FailedDrills
     private static bool MayBeWrongPlug(ClusterState s, MemberName host, Drill drill, List<MemberName> silent) =>
         drill.Scope is { IsIdentified: false } scope
         && DrillRules.HasSamePlugs(s, host, drill)
-        && (silent.Count > 0 || !FenceLevels.IsDrilled(s, host, scope.Level));
+        && (silent.Count > 0 || !Arming.IsDrilled(s, host, scope.Level));
 
     private static bool HasReportedFalseOff(ClusterState s, View v, MemberName host, Drill drill) =>
         FalseOffRules.Current(s, v, host) is { } finding

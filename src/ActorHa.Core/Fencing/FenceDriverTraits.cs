@@ -14,7 +14,7 @@ public enum FenceDeviceKind
     /// <summary>A controller inside the host. It is silent when the host's cord is pulled.</summary>
     Bmc,
 
-    /// <summary>An outlet that cannot identify its host. It counts only after a drill, and never for a host with a battery.</summary>
+    /// <summary>An outlet with a meter. It never counts for a host with a battery.</summary>
     SmartPlug,
 }
 
@@ -48,6 +48,9 @@ public sealed record FenceDriverTraits(FenceDeviceKind Kind, TimeSpan DeliveredW
 
     /// <summary>Whether hosts must describe their machines: a BMC is compared with the UUID, and a smart plug needs the battery.</summary>
     public bool NeedsHardware => Kind is FenceDeviceKind.Bmc or FenceDeviceKind.SmartPlug;
+
+    /// <summary>Whether a check can show which machine a plug cuts. Any other plug counts only after a drill.</summary>
+    public bool CanIdentifyHost => Kind is FenceDeviceKind.Chassis or FenceDeviceKind.Bmc;
 
     /// <summary>The traits of a device's driver.</summary>
     public static FenceDriverTraits Of(DeviceConfig device) => Table.GetValueOrDefault(device.Driver, Unknown);

@@ -8,7 +8,7 @@ namespace ActorHa.Core;
 /// <param name="HasCut">True if the level has cut this host's power; false if it is disarmed.</param>
 public sealed record DrilledLevel(string Plugs, ImmutableArray<string> Macs, bool HasCut)
 {
-    /// <summary>The GUID of its BMC, if that is not the host's UUID. The drill counts for this GUID alone.</summary>
+    /// <summary>The GUID of its BMC if that is not the host's UUID, or <see cref="Bmcs.NoGuid"/>. A drill counts only for it.</summary>
     [Since("0.6.0")]
     public string? ForeignGuid { get; init; }
 }
@@ -27,20 +27,21 @@ public sealed record FenceLevelDrilled(MemberName Host, string Plugs, bool HasCu
     });
 }
 
-/// <summary>Says of each fence level of a host whether a drill has proven it, or has disarmed it.</summary>
+/// <summary>Says which fence level of a host is to be drilled, and keeps a fence from using a disarmed one.</summary>
 public static class FenceLevels
 {
-    /// <summary>Whether the level has cut this machine's power in a drill.</summary>
-    public static bool IsDrilled(ClusterState s, MemberName host, int level)
+    /// <summary>Whether the level has passed its checks, and lacks only its first drill.</summary>
+    public static bool AwaitsDrill(ClusterState s, MemberName host, int level) =>
+        Arming.WhyUnverified(s, host).Length == 0
+        && Arming.LastDrill(s, host, level) is not { HasCut: false, ForeignGuid: null }
+        && Arming.NeedsDrill(s, host, level);
+
+    /// <summary>The first level that must not be used; null if all may.</summary>
+    public static int? FirstDisarmed(ClusterState s, MemberName host)
     {
-        var h = s.Host(host);
-        var drilled = Arming.LastDrill(s, host, level);
-        if (drilled is { HasCut: false }) return false;
-        if (level == HardwareRules.SmartPlugLevel(s.Config, host)) return Arming.AreSmartPlugsDrilled(s, host);
-        if (drilled is not null) return Machine.Of(h).IsSameAs(new(drilled.Macs));
-        // A drill before 0.6.0 does not say what gave its proof, so it counts only where nothing else could.
-        var isOnlyProof = s.Config.Hosts[host] is { Fencing.Length: 1, Watchdog: null };
-        return isOnlyProof && h.Drilled is { Grade: not DrillGrade.Failed } passed && passed.Index > h.ArmingChanged;
+        for (var level = 0; level < s.Config.Hosts[host].Fencing.Length; level++)
+            if (Arming.WhyDisarmed(s, host, level) is not null) return level;
+        return null;
     }
 
     /// <summary>A level's number in a message, from 1. A request counts on past the last level, and then uses the first again.</summary>
@@ -52,21 +53,16 @@ public static class FenceLevels
 
     /// <summary>Whether an open request has come to a disarmed level.</summary>
     internal static bool IsAtDisarmed(ClusterState s, MemberName host, FenceRequest request) =>
-        !s.Host(host).DrilledLevels.IsEmpty
-        && s.Config.Hosts.GetValueOrDefault(host)?.Fencing is [_, ..] levels
+        s.Config.Hosts.GetValueOrDefault(host)?.Fencing is [_, ..] levels
         && Arming.WhyDisarmed(s, host, request.Level % levels.Length) is not null;
 
     /// <summary>The level of a drill that names none: a disarmed one, the smart plugs, or the first.</summary>
-    internal static int ToDrill(ClusterState s, MemberName host)
-    {
-        foreach (var level in Enumerable.Range(0, s.Config.Hosts[host].Fencing.Length))
-            if (Arming.LastDrill(s, host, level) is { HasCut: false }) return level;
-        return HardwareRules.SmartPlugLevel(s.Config, host) ?? 0;
-    }
+    internal static int ToDrill(ClusterState s, MemberName host) =>
+        FirstDisarmed(s, host) ?? HardwareRules.SmartPlugLevel(s.Config, host) ?? 0;
 
     /// <summary>The event for what a drill has shown of a configured level.</summary>
-    internal static FenceLevelDrilled Result(ClusterState s, MemberName host, int level, bool hasCut) =>
-        new(host, Arming.Plugs(s, s.Config.Hosts[host].Fencing[level]), hasCut);
+    public static FenceLevelDrilled Result(ClusterState s, MemberName host, int level, bool hasCut) =>
+        new(host, Arming.RecordedPlugs(s, host, level), hasCut);
 
     /// <summary>The executor of a fence passes over a disarmed level, for which it gets no order.</summary>
     internal static Decision? SkipDisarmed(ClusterState s, View v, Refusals no)
@@ -88,8 +84,13 @@ public static class FenceLevels
     internal static Decision? Warn(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, _) in s.Derived.Configured)
+        {
+            // No drill is possible yet, and another alarm says why.
+            if (Arming.WhyUnverified(s, host).Length > 0) continue;
             for (var level = 1; level < s.Config.Hosts[host].Fencing.Length; level++)
                 if (Arming.WhyDisarmed(s, host, level) is { } why) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host}: {why}");
+        }
+
         return null;
     }
 }

@@ -14,7 +14,7 @@ public sealed record ForeignGuidFound(MemberName Host, string Plugs, string? Id)
 
 /// <summary>
 /// Some boards give their BMC a GUID that has nothing to do with their UUID. A mistyped address looks the same, so such a level counts only
-/// after a drill has cut this host through a BMC with that GUID.
+/// after a drill has cut this host through a BMC with that GUID. A BMC without a GUID needs a drill too.
 /// </summary>
 internal static class ForeignGuids
 {
@@ -32,10 +32,20 @@ internal static class ForeignGuids
         for (var level = 0; level < levels.Length; level++)
         {
             var (found, known) = (check.ForeignGuids.GetValueOrDefault(level), Arming.LastDrill(s, host, level));
-            var hasCutAnotherMachine = known is { HasCut: true } && !FenceLevels.IsDrilled(s, host, level);
-            var isNew = found is not null && (found != known?.ForeignGuid || hasCutAnotherMachine);
             var isOwnAgain = known?.ForeignGuid is not null && check.IdentifyingLevels.Contains(level);
-            if (isNew || isOwnAgain) yield return new(host, Arming.Plugs(s, levels[level]), found);
+            if (IsNew(s, host, level, found) || isOwnAgain) yield return new(host, Arming.RecordedPlugs(s, host, level), found);
         }
+    }
+
+    private static bool IsNew(ClusterState s, MemberName host, int level, string? found)
+    {
+        if (found is null) return false;
+        var known = Arming.LastDrill(s, host, level);
+        var isDrilled = Arming.IsDrilled(s, host, level);
+
+        // A missing GUID contradicts no drill, whether that has passed or failed.
+        if (found == Bmcs.NoGuid) return !isDrilled && known is not { HasCut: false };
+        var hasCutAnotherMachine = known is { HasCut: true } && !isDrilled;
+        return found != known?.ForeignGuid || hasCutAnotherMachine;
     }
 }

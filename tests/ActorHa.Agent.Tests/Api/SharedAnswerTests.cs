@@ -33,7 +33,7 @@ public sealed class SharedAnswerTests
         foreach (var name in _state.Config.Hosts.Keys)
         {
             _state = _state.With(name, h => h with { Joined = Boot, Admitted = Boot });
-            Record(new FencingArmed(name, Arming.Fingerprint(_state, name), ""));
+            Record(new FencingArmed(name, Arming.Fingerprint(_state, name), ""), FenceLevels.Result(_state, name, 0, hasCut: true));
         }
         _view = _view with { Peers = _view.Peers.Add(Host, Alive).Add(Witness, Alive) };
     }

@@ -146,6 +146,7 @@ public sealed class StatusPageTests
         var request = new FenceRequest(new Epoch(5), new Incarnation(1), Self, null, 2, null, null, 3, 4, 0, 1);
         var site = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Joined = new Incarnation(1), Request = request });
         site = site.With(Host, h => h with { Armed = Arming.Fingerprint(site, Host) });
+        site = FenceLevels.Result(site, Host, 0, hasCut: true).Apply(site, 1);
         var readModel = new ClusterReadModel();
         Event ended = new FenceEnded(request.Number, Host, 3, true, reason) { IsRefused = true };
         var entry = new JournalEntry(1, 4, "4", Self, DateTimeOffset.UnixEpoch, "stand-down", "it ends", [], "", "", [ended]);

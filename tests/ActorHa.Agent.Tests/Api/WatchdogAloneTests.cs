@@ -68,6 +68,26 @@ public sealed class WatchdogAloneTests
         Assert.Equal((isDrilled, isDrilled), (forecast.Caveat is null, forecast.PulledCordSeconds > 0));
     }
 
+    [Theory]
+    [InlineData("{ device = pdu, plug = 1 }", true)]
+    [InlineData("{ device = bmc, plug = \"192.0.2.21\" }, { device = pdu, plug = 1 }", false)]
+    public void The_forecast_names_the_drill_of_an_outlet(string levels, bool isObstacle)
+    {
+        var s = Observing($$"""
+            {{Config}}
+            cluster.devices.bmc { driver = ipmi, user = fencer }
+            cluster.devices.pdu { driver = fence-agent, agent = fence_raritan }
+            cluster.hosts.a.fencing = [ {{levels}} ]
+            """);
+        s = s with { Config = s.Config with { Hosts = s.Config.Hosts.SetItem(A, s.Config.Hosts[A] with { Watchdog = null }) } };
+        s = s.With(A, h => h with { Macs = ["00:15:17:00:00:01"], Hardware = AtB.Hardware });
+        s = s.Evolve([new FencingArmed(A, Arming.Fingerprint(s, A), "")], 2);
+
+        var forecast = ForecastMapper.Of(s, AtB, new([A, B, new("w")]), new(s.Config, [])).Hosts[0];
+
+        Assert.Contains("only after a drill (actorha fence drill a)", isObstacle ? forecast.Obstacle : forecast.Caveat);
+    }
+
     [Fact]
     public void Protect_names_a_host_whose_watchdog_is_not_set_up()
     {

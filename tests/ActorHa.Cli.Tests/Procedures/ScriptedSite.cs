@@ -73,7 +73,9 @@ internal sealed class ScriptedSite : IAsyncDisposable
 
     public bool DevicesIdentifyHosts { get; set; } = true;
 
-    private StatusDto Status => Samples.Well with { Members = [.. Members.Values], Vms = [.. Vms.Values] };
+    public List<AlarmDto> Alarms { get; } = [.. Samples.Well.Alarms];
+
+    private StatusDto Status => Samples.Well with { Members = [.. Members.Values], Vms = [.. Vms.Values], Alarms = [.. Alarms] };
 
     public static async Task<ScriptedSite> StartAsync() => new(await FakeAgent.StartAsync());
 

@@ -71,7 +71,12 @@ public sealed class SelfTestTests
     {
         await using var site = await ScriptedSite.StartAsync();
         site.DevicesIdentifyHosts = false;
-        site.Members["rainbowdash"] = site.Members["rainbowdash"] with { Protection = new(false, "no drill", 0, hasAnswered ? 0 : null) };
+        // An earlier drill was that of another device.
+        var protection = new ProtectionDto(false, "no drill", 0, 0, Drill: "good")
+        {
+            Levels = [NewOutlet with { AwaitsDrill = hasAnswered }],
+        };
+        site.Members["rainbowdash"] = site.Members["rainbowdash"] with { Protection = protection };
         site.Vms.Remove("blogs");
         if (!mailRuns) site.Vms.Remove("mail");
         var (_, plan, error) = await site.RunAsync(Test);
@@ -124,7 +129,7 @@ public sealed class SelfTestTests
     {
         await using var site = await ScriptedSite.StartAsync();
         var host = site.Members["rainbowdash"];
-        var waiting = new ProtectionDto(false, "no drill", 0) { Levels = [new("level 1 (shelly)", IsDrilled: false)] };
+        var waiting = new ProtectionDto(false, "no drill", 0) { Levels = [NewOutlet] };
         site.Members[host.Name] = host with { Protection = waiting };
         var answers = 0;
         site.AfterStatus = () =>
@@ -137,6 +142,24 @@ public sealed class SelfTestTests
 
         Assert.Contains("the fence device of rainbowdash is drilled", plan);
     }
+
+    [Fact]
+    public async Task A_later_level_that_awaits_its_drill_is_drilled_under_the_test_guest()
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        FenceLevelDto[] levels = [new("level 1 (ipmi)", IsDrilled: false), NewOutlet with { Name = "level 2 (fence_raritan)" }];
+        site.Members["rainbowdash"] = site.Members["rainbowdash"] with { Protection = new(true, "", 0, 0) { Levels = levels } };
+        site.Alarms.Add(new("not-protected", "rainbowdash: its fence level 2 counts only after a drill"));
+        site.Vms.Clear();
+
+        var (_, plan, error) = await site.RunAsync(Test);
+
+        Assert.Contains(Allowed, error);
+        Assert.Contains("CUT under the test guest by level 2", plan);
+        Assert.DoesNotContain("First", plan);
+    }
+
+    private static FenceLevelDto NewOutlet => new("level 1 (shelly)", IsDrilled: false) { AwaitsDrill = true };
 
     private static ProtectionDto WatchdogAlone(string? whyNot) =>
         new(whyNot is null, whyNot ?? "", 0) { Watchdog = new(IsOnlyFence: true, "/dev/watchdog0", 36, whyNot, Drill: null) };

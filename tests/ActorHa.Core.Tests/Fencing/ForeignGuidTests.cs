@@ -28,6 +28,30 @@ public sealed class ForeignGuidTests
     [Fact]
     public void Another_machine_that_is_off_disarms_too() => Assert.False(IsArmedAfter("first", isReady: false));
 
+    [Fact]
+    public void A_bmc_without_a_guid_counts_only_after_a_drill()
+    {
+        Assert.False(IsArmedAfter(Bmcs.NoGuid));
+        Assert.True(FenceLevels.AwaitsDrill(_site.State, A, 0));
+        _site.And(FenceLevels.Result(_site.State, A, 0, hasCut: true));
+        Assert.True(IsArmedAfter(Bmcs.NoGuid));
+    }
+
+    [Fact]
+    public void A_drill_from_before_the_upgrade_counts_for_a_bmc_without_a_guid()
+    {
+        _site.And(FenceLevels.Result(_site.State, A, 0, hasCut: true));
+        Assert.True(IsArmedAfter(Bmcs.NoGuid));
+    }
+
+    [Fact]
+    public void A_guid_that_comes_and_goes_does_not_undo_a_failed_drill()
+    {
+        _site.And(FenceLevels.Result(_site.State, A, 0, hasCut: false));
+        Assert.False(IsArmedAfter(Bmcs.NoGuid));
+        Assert.False(IsArmedAfter(null));
+    }
+
     private bool IsArmedAfter(string? guid, bool isReady = true)
     {
         Check(guid, isReady);

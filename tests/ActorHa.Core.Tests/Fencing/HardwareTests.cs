@@ -42,14 +42,15 @@ public sealed class HardwareTests
     public void A_smart_plug_counts_only_after_it_has_itself_cut_the_power_in_a_drill(bool itFails)
     {
         var s = Armed(With(State("tasmota"), new HardwareReported(A, Own)));
-        Assert.Contains("only after a drill", Arming.WhyNot(s, A));
+        Assert.Equal("", Arming.WhyNot(s, A));
+        Assert.Contains("only after a drill", Arming.WhyDisarmed(s, A, 1));
         s = With(s, [.. DrillRules.Begin(s, ViewOf(B), new DrillHost(A, "operator")).Events]);
         var request = s.Host(A).Request!;
-        Assert.Equal((1, ""), (request.Level, Arming.WhyNot(s, A)));
+        Assert.Equal((1, null), (request.Level, Arming.WhyDisarmed(s, A, 1)));
         if (itFails) s = With(s, new FenceLevelFailed(request.Number, A, 1, "power still flows"));
         s = With(s, new HostFenced(request.Number, A, I(1), new(Proof.Device, [])));
         s = With(s, [.. DrillRules.Step(s, ViewOf(B), new())?.Events ?? []]);
-        Assert.Equal(itFails, Arming.WhyNot(s, A).Contains("only after a drill"));
+        Assert.Equal(itFails, Arming.WhyDisarmed(s, A, 1) is not null);
     }
 
     [Theory]

@@ -29,7 +29,7 @@ public sealed class SameMachineTests
         var c = Case.Given(Configures(b => b.Devices = [World.DeviceKind.Plug]));
         var stored = $"{Card},{Tap} at shelly 192.0.2.31 0  for uuid/";
         c.And(Joins(A) with { Macs = [Card] }, new HardwareReported(A, new(uuid, "", false)), new SmartPlugsDrilled(A, stored));
-        Assert.Equal(counts, FenceLevels.IsDrilled(c.State, A, level: 0));
+        Assert.Equal(counts, Arming.IsDrilled(c.State, A, level: 0));
     }
 
     [Fact]

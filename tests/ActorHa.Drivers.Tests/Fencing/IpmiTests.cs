@@ -54,7 +54,7 @@ public sealed class IpmiTests
         checking.Exclude([$"{guid}"]);
         trusting.Exclude([$"{guid}"]);
         Assert.True(await CheckAsync(checking) is { Ready: false, Wrong: true });
-        Assert.True(await CheckAsync(trusting) is { Ready: true, Shown: Power.On, ForeignGuid: null });
+        Assert.True(await CheckAsync(trusting) is { Ready: true, Shown: Power.On, ForeignGuid: Bmcs.NoGuid });
     }
 
     [NeedsFact(IpmiWorld.Programs, root: true)]
@@ -63,7 +63,7 @@ public sealed class IpmiTests
         await using var world = new IpmiWorld(Generous, new byte[16]);
         var check = await CheckAsync(Bmc(world));
         Assert.True(check.Ready, check.Detail);
-        Assert.False(check.IdentifiesHost);
+        Assert.Equal((false, Bmcs.NoGuid), (check.IdentifiesHost, check.ForeignGuid));
         Assert.Contains("drill", check.Detail);
     }
 

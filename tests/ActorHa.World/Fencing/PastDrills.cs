@@ -15,12 +15,23 @@ internal static class PastDrills
 
     private static IEnumerable<Event> Of(WorldModel world, ClusterState s, MemberName host)
     {
-        if (HardwareRules.SmartPlugLevel(s.Config, host) is not null) yield return new SmartPlugsDrilled(host, Arming.Fingerprint(s, host));
+        foreach (var drill in OfOutlets(world, s, host)) yield return drill;
         if (s.Config.Hosts[host].Watchdog is not { Device: var device, Timeout: var timeout }) yield break;
         if (world.Member(host).Watchdog is not { IsDrilled: true } chip) yield break;
         yield return new WatchdogDrillBegan(host, s.Host(host).Joined, world.Admin.Name, world.Admin.Run, s.Agents[host], "operator");
         yield return new WatchdogLeftUnfed(host, new(device, chip.Identity, timeout / chip.Expiries, timeout, s.Host(host).Macs));
         yield return new WatchdogDrillTimed(host, timeout);
         yield return new WatchdogDrillEnded(host, WatchdogDrillOutcome.Passed);
+    }
+
+    private static IEnumerable<Event> OfOutlets(WorldModel world, ClusterState s, MemberName host)
+    {
+        if (!world.AreOutletsDrilled) yield break;
+        for (var level = 0; level < s.Config.Hosts[host].Fencing.Length; level++)
+        {
+            var kind = world.FenceLevels[level].Kind;
+            if (kind == DeviceKind.Plug) yield return new SmartPlugsDrilled(host, Arming.Fingerprint(s, host));
+            if (kind == DeviceKind.Pdu) yield return FenceLevels.Result(s, host, level, hasCut: true);
+        }
     }
 }

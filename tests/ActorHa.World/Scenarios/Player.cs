@@ -314,7 +314,10 @@ public sealed class Player
                 case "unsent-writes": b.Policies = b.Policies with { UnsentWrites = w.OneOf<UnsentWritesPolicy>(value) }; break;
                 case "power-on": b.Policies = b.Policies with { PowerOnAfterFence = w.OneOf<PowerOnPolicy>(value) }; break;
                 case "watchdog": foreach (var h in b.Hosts.Keys.ToList()) b.Hosts[h] = b.Hosts[h] with { Watchdog = new WatchdogConfig("/dev/watchdog0", TimeSpan.FromSeconds(w.Number(value)), false, true) }; break;
-                case "drilled": foreach (var host in _world.Hosts) host.Watchdog.IsDrilled = value == "yes"; break;
+                case "drilled":
+                    _world.AreOutletsDrilled = value == "yes";
+                    foreach (var host in _world.Hosts) host.Watchdog.IsDrilled = value == "yes";
+                    break;
                 case "stays-open": foreach (var host in _world.Hosts) host.Watchdog.StaysOpen = value == "yes"; break;
                 case "second-link": b.OnSecondLink.AddRange(value.Split(',').Select(name => new MemberName(name))); break;
                 case "settings" when value == "init": b.IsNewSite = true; break;

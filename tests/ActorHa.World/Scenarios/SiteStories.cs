@@ -32,7 +32,7 @@ internal static class SiteStories
                 w.Expect((Arming.WhyNot(world.Journal.State, w.MemberAt(2).Name).Length == 0) == w.Is(3, "yes", "no"));
                 break;
             case "expect" when w[1] == "level-drilled":
-                w.Expect(FenceLevels.IsDrilled(world.Journal.State, w.MemberAt(2).Name, level: 0) == w.Is(3, "yes", "no"));
+                w.Expect(Arming.IsDrilled(world.Journal.State, w.MemberAt(2).Name, level: 0) == w.Is(3, "yes", "no"));
                 break;
             case "second-cord": w.Member.Machine.Supply.HasSecondCord = w.Is(2, "in", "out"); break;
             case "outlet": w.Member.Machine.Supply.SetOutlet(w.Is(2, "on", "off")); break;

@@ -26,6 +26,9 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
     private volatile HostHardware? _host;
     private volatile IReadOnlyList<string> _others = [];
 
+    /// <summary>The host's UUID, once the BMC has shown it as its GUID.</summary>
+    private volatile string? _shownUuid;
+
     public string Name => $"ipmi {address}";
 
     public void Expect(HostHardware? hardware, Incarnation boot) => _host = hardware;
@@ -61,17 +64,24 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
             return new(false, $"{Name}: its system GUID {new Guid(guid)} is another member's: correct the plug", roundTrip, Wrong: true);
 
         var isOwn = IsGuidOf(guid, host.Uuid);
+        if (isOwn == true) _shownUuid = host.Uuid;
         var evidence = isOwn switch
         {
             true => "the BMC has the host's UUID",
             false => $"its system GUID is {new Guid(guid)}, but the host's UUID is {host.Uuid}, so it counts only by a drill",
-            null => "no GUID shows that it is this host's BMC: prove it with a drill",
+            null => "no GUID shows that it is this host's BMC, so it counts only by a drill",
         };
         return new(reading.Power == Power.On, $"{reading.Detail}; {evidence}", roundTrip)
         {
             Shown = reading.Power,
             IdentifiesHost = isOwn == true,
-            ForeignGuid = isOwn == false ? $"{new Guid(guid)}" : null,
+            ForeignGuid = isOwn switch
+            {
+                false => $"{new Guid(guid)}",
+                // One lost answer must not disarm a BMC that has identified this host.
+                null when _shownUuid != host.Uuid => Bmcs.NoGuid,
+                _ => null,
+            },
             Warning = PowerRestorePolicy.WarningOfIpmi(Name, Answers(run)[^1][0]),
         };
     }
