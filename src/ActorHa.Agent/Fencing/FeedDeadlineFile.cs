@@ -1,11 +1,12 @@
 using System.Numerics;
+using ActorHa.Agent.Os;
 using ActorHa.Core;
 
 namespace ActorHa.Agent.Fencing;
 
 /// <summary>
 /// Keeps the permission to feed the watchdog for the next agent of this boot. The file never permits more than the newest order does.
-/// Its deadline is on the monotonic clock, which all processes of a boot share. Only one thread may use it.
+/// Its deadline is on <see cref="MonotonicClock.System"/>, which all processes of a boot share. Only one thread may use it.
 /// </summary>
 public sealed class FeedDeadlineFile
 {
@@ -15,15 +16,25 @@ public sealed class FeedDeadlineFile
     /// <summary>The same fields, for an order with <see cref="WatchdogOrder.FirmwareCountsTwice"/>.</summary>
     private const string FormatOfTwoExpiries = "2";
 
+    /// <summary>Follows the format, and names the deadline's clock. A file without it is of 0.8.0, which used CLOCK_MONOTONIC.</summary>
+    private const string RawClock = "-raw";
+
     private readonly string _path;
     private readonly BootId _boot;
+    private readonly TimeSpan _slewedAhead;
 
     /// <summary>What the file permits; null = nothing.</summary>
     private WatchdogOrder? _stored;
 
     /// <summary>Reads the file.</summary>
-    public FeedDeadlineFile(string runtimeDirectory, BootId boot)
+    /// <param name="runtimeDirectory">Its folder.</param>
+    /// <param name="boot">This boot.</param>
+    /// <param name="slewedAhead">How far CLOCK_MONOTONIC is ahead of the agent's clock; null = as on this machine.</param>
+    public FeedDeadlineFile(string runtimeDirectory, BootId boot, TimeSpan? slewedAhead = null)
     {
+        // The raw clock is read first, so a stall between the two readings makes the deadline earlier.
+        var now = MonotonicClock.System.Now;
+        _slewedAhead = slewedAhead ?? (MonotonicClock.Slewed.Now - now);
         _path = Path.Combine(runtimeDirectory, "watchdog.deadline");
         _boot = boot;
         Inherited = _stored = Read();
@@ -67,7 +78,7 @@ public sealed class FeedDeadlineFile
     private bool TryWrite(WatchdogOrder order, WatchdogConfig config)
     {
         var format = order.FirmwareCountsTwice ? FormatOfTwoExpiries : Format;
-        var fields = $"{format} {_boot} {config.Device} {config.ForceSoftdog} {config.NeedsNowayout} {config.Timeout.Ticks} "
+        var fields = $"{format}{RawClock} {_boot} {config.Device} {config.ForceSoftdog} {config.NeedsNowayout} {config.Timeout.Ticks} "
             + $"{order.Timeout.Ticks} {order.Until.Ticks}";
         try
         {
@@ -99,10 +110,14 @@ public sealed class FeedDeadlineFile
         if (checksum != Checksum(fields)) return null;
         if (fields.Split(' ') is not [var format, var boot, var device, var softdog, var nowayout, var configured, var timeout, var until])
             return null;
+        var isRaw = format.EndsWith(RawClock, StringComparison.Ordinal);
+        if (isRaw) format = format[..^RawClock.Length];
         if (format is not (Format or FormatOfTwoExpiries)) return null;
         if (boot != _boot.ToString()) return null;
         var config = new WatchdogConfig(device, new(long.Parse(configured)), bool.Parse(softdog), bool.Parse(nowayout));
-        return new(WatchdogMode.Feed, config, new(long.Parse(timeout)), new(long.Parse(until)), "the previous agent's deadline")
+        var written = new Instant(long.Parse(until));
+        var deadline = isRaw ? written : written - _slewedAhead;
+        return new(WatchdogMode.Feed, config, new(long.Parse(timeout)), deadline, "the previous agent's deadline")
         {
             FirmwareCountsTwice = format == FormatOfTwoExpiries,
         };

@@ -152,8 +152,9 @@ public sealed class HeartbeatThread : IDisposable
         Sender = WireName.Of(_options.Self),
         Boot = WireIds.Of(_options.Boot),
         AgentRun = WireIds.Of(_options.Run),
-        // The clock counts from this host's boot, so the numbers keep rising across agent restarts: see Beat.
-        Sequence = _clock.Now.Ticks / TimeSpan.TicksPerMillisecond,
+        // The clock counts from this host's boot, so the numbers keep rising across agent restarts: see Beat. Every release
+        // must read the same clock here, because the raw one can be minutes behind.
+        Sequence = MonotonicClock.Slewed.Now.Ticks / TimeSpan.TicksPerMillisecond,
     };
 
     private void SendLoop(in Beat first, SocketAddress[] addresses)

@@ -44,7 +44,7 @@ public sealed class AgentContext(MemberSettings settings, MemberIdentity who, Ag
     public ILoggerFactory Logs => logs;
 
     /// <summary>The actors that decide, watch and fence. If one of them fails, the agent exits.</summary>
-    public LocalActorSystem Actors { get; } = new(logs.CreateLogger("actors"), TimeProvider.System);
+    public LocalActorSystem Actors { get; } = new(logs.CreateLogger("actors"), Os.RawTime.Instance);
 
     /// <summary>The newest state that the decision loop has published.</summary>
     public ClusterReadModel ReadModel { get; } = new();

@@ -46,7 +46,27 @@ public sealed class FeedDeadlineTests : IDisposable
         agent.Hold(FeedUntil(165) with { FirmwareCountsTwice = true });
 
         Assert.True(Inherited!.FirmwareCountsTwice);
-        Assert.StartsWith("2 ", File.ReadAllText(StoredFile));
+        Assert.StartsWith("2-raw ", File.ReadAllText(StoredFile));
+    }
+
+    [Theory]
+    [InlineData(1, "fea0d627", 40, 125)]
+    [InlineData(2, "f41eb8b9", -40, 205)]
+    public void A_deadline_of_0_8_0_is_converted_from_the_slewed_clock(int format, string checksum, int slewedAhead, int deadline)
+    {
+        var fields = $"{format} {Boot} /dev/watchdog1 True False 120000000 120000000 {At(165).Ticks}";
+        File.WriteAllText(Path.Combine(_folder.Path, "watchdog.deadline"), $"{fields}\n{checksum}\n");
+
+        var order = new FeedDeadlineFile(_folder.Path, Boot, TimeSpan.FromSeconds(slewedAhead)).Inherited!;
+
+        Assert.Equal((Config, At(deadline), format == 2), (order.Config, order.Until, order.FirmwareCountsTwice));
+    }
+
+    [Fact]
+    public void A_deadline_on_the_raw_clock_is_not_converted()
+    {
+        LeaveDeadline(165);
+        Assert.Equal(At(165), new FeedDeadlineFile(_folder.Path, Boot, TimeSpan.FromSeconds(40)).Inherited!.Until);
     }
 
     [Theory]

@@ -34,7 +34,7 @@ public sealed class QuorumActorTests
             head = next;
         }
         var (workers, readModel, clock, log) = (new Told(), new ClusterReadModel(), Agent.Os.MonotonicClock.System, new ListLogger());
-        using var stage = new ActorTestBed(TimeProvider.System);
+        using var stage = new ActorTestBed(Agent.Os.RawTime.Instance);
         var engine =
             new DecisionEngine(new() { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null, []);
         var parts = new QuorumActorDependencies(journal, workers, new CommandGateway(), readModel, _ => { }, _ => { }, () => DateTimeOffset.UnixEpoch);
@@ -67,7 +67,7 @@ public sealed class QuorumActorTests
         await journal.AppendAsync(
             JournalHead.Empty, new(Recovered, 1, JournalCodec.Hash(bytes)), bytes, TimeSpan.FromMinutes(1), CancellationToken.None);
         var (readModel, now) = (new ClusterReadModel(), Agent.Os.MonotonicClock.System.Now);
-        using var stage = new ActorTestBed(TimeProvider.System);
+        using var stage = new ActorTestBed(Agent.Os.RawTime.Instance);
         var view = new View { Self = Witness, Run = new("run"), IsHost = false, Started = now, Now = now };
         var engine = new DecisionEngine(view, new(Recovered, 0, ""), []);
         Assert.True(engine.IsSuperseded);

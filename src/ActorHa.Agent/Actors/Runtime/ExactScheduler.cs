@@ -13,6 +13,9 @@ public sealed class ExactScheduler(Config config, ILoggingAdapter log) : Schedul
 {
     private static readonly TimeSpan TimerResolution = TimeSpan.FromMilliseconds(1);
 
+    /// <summary>A time daemon can delay the system's timer by a tenth. Up to this pause, that does not look like a stall.</summary>
+    private static readonly TimeSpan LongestSinglePause = TimeSpan.FromSeconds(1);
+
     // Passes the clock to the constructor, which Akka calls by reflection on the thread that creates the system.
     [ThreadStatic]
     private static TimeProvider? _nextTimeProvider;
@@ -87,13 +90,24 @@ public sealed class ExactScheduler(Config config, ILoggingAdapter log) : Schedul
         private CancellationTokenRegistration _cancelled;
         private TimeSpan _due;
 
+        /// <summary>The timer is set to a time before <see cref="_due"/>.</summary>
+        private bool _isSetAhead;
+
         public void Start(TimeSpan delay)
         {
             _due = owner.MonotonicClock + delay;
             _timer = owner._time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             // Register before starting the timer, so that a timer that fires at once can dispose the registration.
             if (cancelable is not null) _cancelled = cancelable.Token.Register(_timer.Dispose);
-            _timer.Change(delay, Timeout.InfiniteTimeSpan);
+            SetTimer(delay);
+        }
+
+        /// <summary>A long pause is taken in steps, each of which ends in time even if a time daemon slows the timer down.</summary>
+        private void SetTimer(TimeSpan rest)
+        {
+            const double SlowestClock = 0.9;
+            _isSetAhead = rest > LongestSinglePause;
+            _timer!.Change(_isSetAhead ? rest * SlowestClock : rest, Timeout.InfiniteTimeSpan);
         }
 
         private void OnTimer()
@@ -104,14 +118,14 @@ public sealed class ExactScheduler(Config config, ILoggingAdapter log) : Schedul
             var rest = _due - owner.MonotonicClock;
             if (rest > TimeSpan.Zero)
             {
-                _timer!.Change(rest + TimerResolution, Timeout.InfiniteTimeSpan);
+                SetTimer(_isSetAhead ? rest : rest + TimerResolution);
                 return;
             }
             if (every is { } pause)
             {
                 _due += pause;
                 var next = _due - owner.MonotonicClock;
-                _timer!.Change(next > TimeSpan.Zero ? next : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+                SetTimer(next > TimeSpan.Zero ? next : TimeSpan.Zero);
             }
             else
             {
