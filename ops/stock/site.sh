@@ -66,7 +66,7 @@ cluster {
   witnesses = [ witness ]
   timers { beat = 500ms, look-after = 4s, suspect-after = 10s, mind-timeout = 10s, challenge = 2s, agent-grace = 2m, startup-grace = 3m }
   timers { pulse = 3s, quorum-timeout = 12s, reread = 6s, device-patience = 5s, takeover-after = 15s }
-  policies { power-on-after-fence = restore, max-fences = 100 }
+  policies.max-fences = 100
   devices.ipmi { driver = ipmi, user = fencer }
   hosts.pve1 { memory = 2G, fencing = [ { device = ipmi, plug = $(bmc_of pve1) } ] }
   hosts.pve2 { memory = 2G, fencing = [ { device = ipmi, plug = $(bmc_of pve2) } ] }

@@ -70,7 +70,7 @@ END
   for kind in "${@:2}"; do
     printf 'vms.%s { memory = 160M, stop-grace = 20s, health {}, hosts = [ applejack, rainbowdash ]\n%s\n}\n' "$kind" "$("$1_vm" "$kind")"
   done
-  printf 'policies.max-fences = 100\n%s\n}\n' "${ACTORHA_SITE_KEYS-}"
+  printf 'policies { max-fences = 100, power-on-after-fence = stay-off }\n%s\n}\n' "${ACTORHA_SITE_KEYS-}"
 }
 
 # create_cluster DRIVER KIND…

@@ -46,6 +46,10 @@ public sealed record ClusterConfig(
     [Since("0.5.0")]
     public ImmutableSortedSet<string> AcceptedRisks { get; init; } = [];
 
+    /// <summary>The <see cref="SiteDefaults.Revision"/> with which its text was read; 0 before there was one.</summary>
+    [Since("0.9.0")]
+    public int DefaultsRevision { get; init; }
+
     /// <summary>Whether a warning is among <see cref="AcceptedRisks"/>.</summary>
     public bool Accepts(string check, string subject) => AcceptedRisks.Contains(check) || AcceptedRisks.Contains($"{check}/{subject}");
 

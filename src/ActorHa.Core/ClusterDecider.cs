@@ -97,6 +97,7 @@ public static class ClusterDecider
         (FreezeRules.EndWait, Modes.Normal),
         (IdentityRules.RecordIdentity, Modes.All),
         (DescribeRules.Describe, Modes.All),
+        (ShutdownTimeRules.Follow, Modes.All),
         (GiveBackRules.RecordDefinitions, Modes.Protected),
         (OperationRules.Relocate, Modes.Normal | Modes.Stopped),
         (VmRules.Take, Modes.Normal | Modes.Maintenance),

@@ -188,8 +188,12 @@ public sealed record ClusterState
     {
         // A guest that has crashed, or has no disks, cannot shut down.
         if (Vm(vm).Health?.Restart is { Cause: not FailureCause.Probe }) return TimeSpan.Zero;
-        return Config.Vms.GetValueOrDefault(vm)?.StopGrace ?? Vm(vm).StopGrace ?? VmConfig.UsualStopGrace;
+        return Config.Vms.ContainsKey(vm) ? ShutdownTimeOf(vm) : Vm(vm).StopGrace ?? VmConfig.UsualStopGrace;
     }
+
+    /// <summary>The <c>stop-grace</c> in force of a configured VM.</summary>
+    public TimeSpan ShutdownTimeOf(VmName vm) =>
+        Config.Vms[vm].StopGraceIsTold && Vm(vm).ShutdownTime is { } told ? told : Config.Vms[vm].StopGrace;
 
     /// <summary>Whether a configured VM may leave its host: it is marked for failover, and has no disk that ties it there.</summary>
     public bool MayMove(VmName vm) => Config.Vms[vm].Failover && Vm(vm).Pin is null;

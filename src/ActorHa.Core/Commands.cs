@@ -66,6 +66,9 @@ public sealed record ApplyConfig(string Text, string Sha256, ClusterConfig Confi
     /// <summary>VMs that it adds, and that were stopped when they were last seen.</summary>
     public IReadOnlyList<VmName> KeepStopped { get; init; } = [];
 
+    /// <summary>What the history is to say about a change that no operator has seen.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
     /// <summary>What a backup says about its VMs. It counts only with a cluster's first configuration.</summary>
     public IReadOnlyList<VmRestoredFromBackup> FromBackup { get; init; } = [];
 }

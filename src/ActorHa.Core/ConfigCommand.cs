@@ -10,7 +10,8 @@ internal static class ConfigCommand
                 $"configuration {expected} was to be replaced, but {s.ConfigNumber} has been applied since: review the changes again");
         foreach (var vm in c.AllowOldDisks)
             if (!c.Config.Vms.ContainsKey(vm)) return Decision.Refused($"there is no VM {vm} in the file");
-        if (c.Sha256 == s.ConfigSha256 && c.AllowOldDisks.Count == 0)
+        var isSame = c.Sha256 == s.ConfigSha256 && c.Config.DefaultsRevision == s.Config.DefaultsRevision;
+        if (isSame && c.AllowOldDisks.Count == 0)
             return Decision.Already($"configuration {s.ConfigNumber} is already applied");
         if (s.ConfigNumber > 0 && c.Config.Name != s.Config.Name)
             return Decision.Refused($"this is cluster {s.Config.Name}, not {c.Config.Name}");
@@ -30,7 +31,7 @@ internal static class ConfigCommand
             NotesOlder = OlderDefinitions.Change(s, disks.Config),
         };
         var takenOut = s.Config.Vms.Where(vm => !c.Config.Vms.ContainsKey(vm.Key) && s.IsOwned(vm.Key) && !c.Release.Contains(vm.Key))
-            .Select(vm => new VmTakenOut(vm.Key, vm.Value.StopGrace, vm.Value.MemoryMb));
+            .Select(vm => new VmTakenOut(vm.Key, s.ShutdownTimeOf(vm.Key), vm.Value.MemoryMb));
         Event[] observes = number == 1 && c.Config.ObserveFirst ? [new ObservationBegan(c.Operator)] : [];
         var mode = observes.Length > 0 ? "; the cluster only observes until actorha protect" : "";
         var guests = string.Concat(removed.Select(host => HostInventory.Note(s, host)));
@@ -38,9 +39,10 @@ internal static class ConfigCommand
         var removals = removed.SelectMany(host => Membership.Removal(s, host));
         var returning = c.Config.Hosts.Keys.Except(s.Config.Hosts.Keys).SelectMany(host => Membership.Forgetting(s, host));
         var unsent = UnsentWritesRules.Leave(s, v, c.Config);
+        var notes = string.Concat(c.Notes.Select(note => $"; {note}"));
         return Decision.Record(
             "config apply",
-            $"{c.Operator} applied configuration {number}{released}{unsent.Note}{disks.Notes}{mode}{guests}",
+            $"{c.Operator} applied configuration {number}{notes}{released}{unsent.Note}{disks.Notes}{mode}{guests}",
             [
                 .. unsent.Events,
                 .. returning, .. GiveBackRules.Before(s, v, c), applied, .. takenOut, .. disks.Events, .. observes,

@@ -89,7 +89,7 @@ public sealed record Orders(
         // A host with a fence pending starts nothing.
         if (s.Config.Vms.GetValueOrDefault(vm) is not { } config || s.Host(v.Self).IsClosed) return watch;
         if (state.Start is not { } start || !Mine(v, start.Run, start.Index)) return watch;
-        var order = new VmOrder(VmMode.Start, state.Epoch, start.Index, config.Definition, config.StopGrace) { Driver = config.Driver };
+        var order = new VmOrder(VmMode.Start, state.Epoch, start.Index, config.Definition, s.ShutdownTimeOf(vm)) { Driver = config.Driver };
         if (state.Active) return order;
         // A configuration that came after the permission may have given it another VM's disk.
         if (s.Derived.Disks(v).WhyWait(vm) is not null) return watch;

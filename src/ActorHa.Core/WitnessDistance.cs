@@ -17,7 +17,7 @@ public static class WitnessDistance
 
     private const int StepMs = 200;
 
-    /// <summary>The timers, lengthened as far as this round trip needs. A host is challenged no sooner than by default.</summary>
+    /// <summary>The timers, lengthened as far as this round trip needs. A host is challenged after 1.6 s of silence at the earliest.</summary>
     public static Timers Fit(Timers timers, TimeSpan roundTrip)
     {
         if (roundTrip <= Near) return timers;

@@ -130,6 +130,9 @@ public sealed class Section
         : duration < least || duration > most ? Outside(key, Units.Print(duration), Units.Print(least), Units.Print(most), duration)
         : duration;
 
+    /// <summary>A duration within these bounds; null if the key is not set.</summary>
+    public TimeSpan? OptionalDuration(string key, TimeSpan least, TimeSpan most) => Value(key) is null ? null : Duration(key, least, most);
+
     /// <summary>A size with its unit in bytes, within bounds.</summary>
     public long Size(string key, long leastBytes, long mostBytes) =>
         Scalar(key, Units.SizeForm, t => Units.TrySize(t, out var b) ? (object)b : null) is not long bytes ? default

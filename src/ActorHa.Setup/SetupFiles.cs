@@ -251,7 +251,7 @@ public sealed class SetupFiles(LocalMachine host)
         var secrets = setup.Passwords.Keys.Order(StringComparer.Ordinal)
             .Select(name => $"\n  secrets.{name}-file = {HoconPrinter.Quoted(PasswordFile(name))}");
         var copy = setup.IsWitness ? "\n  # A host answers actorha history.\n  copy.enabled = no" : "";
-        var hook = setup.InstallsHook ? "\n  proxmox.install-hook = yes" : "";
+        var hook = setup.InstallsHook ? "" : "\n  proxmox.install-hook = no";
         var dashboard = setup.DashboardPassword is null
             ? ""
             : $"\n  dashboard {{ listen = \"{setup.Self.Dashboard}\", password-file = \"dashboard.password\" }}";

@@ -79,8 +79,8 @@ public sealed class ConfigTests : IDisposable
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains(": OK: ", text, StringComparison.Ordinal);
         Assert.Contains($" member.secrets: {NoPassword}\n", errors, StringComparison.Ordinal);
-        // The witness fences, too; rainbowdash never itself.
-        Assert.Contains("members.witness.secrets: found no pdu-password-file", errors, StringComparison.Ordinal);
+        // The witness does not fence, and rainbowdash never fences itself.
+        Assert.DoesNotContain("members.witness.secrets: found no pdu-password-file", errors, StringComparison.Ordinal);
         Assert.DoesNotContain("members.applejack.secrets", errors, StringComparison.Ordinal);
         Assert.DoesNotContain("members.rainbowdash.secrets", errors, StringComparison.Ordinal);
 
@@ -139,7 +139,7 @@ public sealed class ConfigTests : IDisposable
     {
         await using var agent = await AgentWith(7, Site);
         await File.WriteAllTextAsync(file, Site + "cluster.timers.suspect-after = 3s\n");
-        Assert.Equal((ExitCodes.Ok, "difference from configuration 7:\n  timers.suspect-after: 2s → 3s\n", ""), await Run.Plain(agent, "config", "diff", file));
+        Assert.Equal((ExitCodes.Ok, "difference from configuration 7:\n  timers.suspect-after: 10s → 3s\n", ""), await Run.Plain(agent, "config", "diff", file));
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class ConfigTests : IDisposable
 
         var yes = await new Run { Person = true, Typed = "yes\n" }.Of(["config", "apply", file, "--socket", agent.Socket]);
         Assert.Equal(ExitCodes.Ok, yes.Code);
-        Assert.Equal("difference from configuration 7:\n  timers.suspect-after: 2s → 3s\nApply as configuration 8? [y/N] accepted (#99): configuration 8 is in force\n", yes.Out);
+        Assert.Equal("difference from configuration 7:\n  timers.suspect-after: 10s → 3s\nApply as configuration 8? [y/N] accepted (#99): configuration 8 is in force\n", yes.Out);
         var sent = JsonSerializer.Deserialize<ApplyConfigCommand>(agent.Heard.Last().Body, ApiContract.Json);
         Assert.Equal(new ApplyConfigCommand(wanted, 7, "twilight"), sent);
 

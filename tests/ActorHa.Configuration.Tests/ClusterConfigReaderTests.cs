@@ -12,17 +12,14 @@ public sealed class ClusterConfigReaderTests
     {
         var config = ClusterConfigReader.Parse(Site).Whole();
         Assert.Equal("ppnrw", config.Name);
-        Assert.Equal(new Timers(), config.Timers);
-        Assert.Equal(new Policies(), config.Policies);
         Assert.Equal(["applejack", "rainbowdash"], config.Hosts.Keys.Select(h => h.Value));
         Assert.Equal(2048, config.Hosts[new("applejack")].MemoryMb);
         Assert.Equal(new FencePlug("ims", "1"), config.Hosts[new("applejack")].Fencing.Single().Plugs.Single());
         Assert.Equal(["address=192.168.41.2", "auth=SHA", "level=authNoPriv", "port=161", "user=snmpv3user"], config.Devices["ims"].Options.Select(o => $"{o.Key}={o.Value}"));
         Assert.Equal([new MemberName("witness")], config.Witnesses);
         var mail = config.Vms[new("mail")];
-        Assert.Equal((100, 96L, true, 3, TimeSpan.FromMinutes(10), TimeSpan.FromSeconds(60), "qemu", "[\"-m\",\"96\"]"),
+        Assert.Equal((100, 96L, true, 3, TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(5), "qemu", "[\"-m\",\"96\"]"),
             (mail.Priority, mail.MemoryMb, mail.Failover, mail.MaxRestarts, mail.SteadyAfter, mail.StopGrace, mail.Driver, mail.Definition));
-        Assert.Equal(VmConfig.UsualStopGrace, mail.StopGrace);
     }
 
     [Fact]
@@ -81,8 +78,8 @@ public sealed class ClusterConfigReaderTests
     [Theory]
     [InlineData("beat = 200ms", "beat = 200ms, look-after = 350ms, expected 3 × beat <= look-after")]
     [InlineData("look-after = 2s, suspect-after = 2s", "look-after = 2s, suspect-after = 2s, expected look-after < suspect-after")]
-    [InlineData("challenge = 1900ms", "challenge = 1900ms, suspect-after = 2s, look-after = 350ms, expected challenge < suspect-after - look-after")]
-    [InlineData("mind-timeout = 3s", "mind-timeout = 3s, suspect-after = 2s, expected mind-timeout <= suspect-after")]
+    [InlineData("challenge = 1900ms, cluster.timers.suspect-after = 2s", "challenge = 1900ms, suspect-after = 2s, look-after = 350ms, expected challenge < suspect-after - look-after")]
+    [InlineData("mind-timeout = 11s", "mind-timeout = 11s, suspect-after = 10s, expected mind-timeout <= suspect-after")]
     [InlineData("mind-timeout = 400ms", "mind-timeout = 400ms, beat = 100ms, expected mind-timeout >= 5 × beat")]
     [InlineData("pulse = 4s", "pulse = 4s, quorum-timeout = 6s, expected 2 × pulse <= quorum-timeout")]
     [InlineData("beat = 10ms", "beat = 10ms, expected beat >= 20ms")]

@@ -9,7 +9,7 @@ public sealed class ConfigDiffTests
     [Fact]
     public void Each_change_is_one_line() => Assert.Equal(
         [
-            "timers.suspect-after: 2s → 3s",
+            "timers.suspect-after: 10s → 3s",
             "policies.fence-when-agent-lost: no → yes",
             "devices.ims.port: 161 → 1161",
             "hosts.applejack.fencing: ims plug 1 → ims plug 1 and ims plug 3, then ims plug 4",
@@ -58,7 +58,7 @@ public sealed class ConfigDiffTests
 
     [Fact]
     public void The_same_meaning_written_otherwise_is_no_change() => Assert.Empty(
-        ConfigDiff.Between(ClusterConfigReader.Parse(Site).Whole(), ClusterConfigReader.Parse(Site + "cluster.timers.suspect-after = 2000 ms # same").Whole()));
+        ConfigDiff.Between(ClusterConfigReader.Parse(Site).Whole(), ClusterConfigReader.Parse(Site + "cluster.timers.suspect-after = 10000 ms # same").Whole()));
 
     [Fact]
     public void Against_nothing_everything_is_added()

@@ -13,7 +13,8 @@ public sealed class ContainerKeysTests
     public void A_container_needs_the_new_version_on_every_member(string keys, int count)
     {
         var applied = new ConfigurationApplied(1, "", "", ClusterConfigReader.Parse(File(keys)).Whole(), "ann");
-        Assert.Equal(count, SchemaAdditions.In(applied).Count(key => key.Since == new Version(0, 4, 0)));
+        var ofGuests = SchemaAdditions.In(applied).Where(key => !key.Name.Contains(".policies.", StringComparison.Ordinal));
+        Assert.Equal(count, ofGuests.Count(key => key.Since == new Version(0, 4, 0)));
     }
 
     [Theory]

@@ -71,7 +71,7 @@ public sealed class FenceAgentReaderTests
             "c.conf:12:1: cluster.devices.pdu.agent: found nothing, expected the name of an agent: fence_ and a-z, 0-9, _ and -",
             "c.conf:13:1: cluster.devices.imz.user: found nothing, expected a user name of at most 32 characters",
             "c.conf:16:64: cluster.hosts.rainbowdash.fencing[1].plug: found plug a of virsh, which is applejack's, expected a plug of its own (switching off one host would switch off the other)",
-            "c.conf:17:48: cluster.hosts.rainbowdash.watchdog.timeout: found takeover-within = 1m, timeout = 1m, quorum-timeout = 6s, expected takeover-within >= (quorum-timeout + 3 × timeout) + 1 % = 188s (this host's VMs may fail over only after its watchdog is certain to have reset it)",
+            "c.conf:17:71: cluster.hosts.rainbowdash.watchdog.takeover-within: found takeover-within = 1m, timeout = 1m, quorum-timeout = 6s, expected takeover-within >= (quorum-timeout + 3 × timeout) + 1 % = 188s (this host's VMs may fail over only after its watchdog is certain to have reset it)",
         ],
         ClusterErrors(Device("agent = ipmilan") + """
 
@@ -80,7 +80,7 @@ public sealed class FenceAgentReaderTests
             cluster.devices.virsh { driver = fence-agent, agent = fence_virsh }
             cluster.hosts.applejack.fencing = [ { device = virsh, plug = a } ]
             cluster.hosts.rainbowdash.fencing = [ { device = virsh, plug = a } ]
-            cluster.hosts.rainbowdash.watchdog { timeout = 60s }
+            cluster.hosts.rainbowdash.watchdog { timeout = 60s, takeover-within = 1m }
             """));
 
     [Theory]

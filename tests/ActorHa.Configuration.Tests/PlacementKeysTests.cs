@@ -28,8 +28,9 @@ public sealed class PlacementKeysTests
     }
 
     [Fact]
-    public void A_file_without_placement_keys_has_nothing_new() => Assert.Empty(SchemaAdditions.In(
-        new ConfigurationApplied(1, "", "", ClusterConfigReader.Parse(Texts.Site).Whole(), "ann")));
+    public void A_file_without_placement_keys_has_nothing_new_in_its_guests() => Assert.DoesNotContain(
+        SchemaAdditions.In(new ConfigurationApplied(1, "", "", ClusterConfigReader.Parse(Texts.Site).Whole(), "ann")),
+        addition => addition.Name.Contains(".vms.", StringComparison.Ordinal));
 
     [Theory]
     [InlineData(11, "after", "\"mail\"", "after = [mial]")]

@@ -37,10 +37,16 @@ public sealed class ReferenceTests
     }
 
     [Fact]
-    public void The_defaults_of_the_file_are_those_of_the_types()
+    public void The_defaults_that_the_reference_states_are_those_in_force()
     {
         var config = ClusterConfigReader.Parse(Texts.Site).Whole();
-        Assert.Equal((new Timers(), new Policies()), (config.Timers, config.Policies));
+        var usual = SiteDefaults.Complete(ClusterConfig.None, _ => false);
+        Assert.Equal((usual.Timers, usual.Policies), (config.Timers, config.Policies));
+
+        var policies = (HoconObject)((HoconObject)ReferenceConfig.Root.Fields["cluster"].Value).Fields["policies"].Value;
+        var copied = policies.Fields.Where(key => key.Value.Value is HoconScalar)
+            .Select(key => $"\ncluster.policies.{key.Key} = {((HoconScalar)key.Value.Value).Text}");
+        Assert.Equal(config.Policies, ClusterConfigReader.Parse(Texts.Site + string.Concat(copied)).Whole().Policies);
     }
 
     [Fact]

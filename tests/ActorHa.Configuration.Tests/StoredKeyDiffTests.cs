@@ -28,7 +28,8 @@ public sealed class StoredKeyDiffTests
     {
         var dropped = Changes(Full, typeof(ClusterConfig), "cluster")
             .Where(change => ConfigDiff.Between(Full, (ClusterConfig)change.Value!).Count == 0);
-        Assert.Empty(dropped.Select(change => change.Path));
+        // No file can set the revision.
+        Assert.Equal(["cluster/ClusterConfig.DefaultsRevision"], dropped.Select(change => change.Path));
     }
 
     [Fact]

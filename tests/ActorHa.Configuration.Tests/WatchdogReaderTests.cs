@@ -12,7 +12,8 @@ public sealed class WatchdogReaderTests
     public void A_watchdog_is_optional_and_an_empty_block_has_the_defaults()
     {
         Assert.Null(ClusterConfigReader.Parse(Site).Whole().Hosts[new("applejack")].Watchdog);
-        Assert.Equal(new WatchdogConfig("/dev/watchdog0", TimeSpan.FromSeconds(10), false, true), ClusterConfigReader.Parse(Site + Line + "{}").Whole().Hosts[new("applejack")].Watchdog);
+        var watchdog = ClusterConfigReader.Parse(Site + Line + "{}").Whole().Hosts[new("applejack")].Watchdog;
+        Assert.True(watchdog is { Device: "/dev/watchdog0", Timeout.TotalSeconds: 10, ForceSoftdog: false, NeedsNowayout: true });
     }
 
     [Theory]
@@ -20,12 +21,12 @@ public sealed class WatchdogReaderTests
     [InlineData("{ device = /dev/null }", "device: found /dev/null, expected")]
     [InlineData("{ timeout = 4s }", "timeout: found 4s, expected from 5s to 5m")]
     [InlineData("{ timeout = 10500ms }", "timeout: found timeout = 10500ms, expected whole seconds")]
-    [InlineData("{ timeout = 19s }", "timeout: found takeover-within = 1m, timeout = 19s, quorum-timeout = 6s, expected takeover-within >= (quorum-timeout + 3 × timeout) + 1 % = 64s")]
+    [InlineData("{ timeout = 19s, takeover-within = 1m }", "takeover-within: found takeover-within = 1m, timeout = 19s, quorum-timeout = 6s, expected takeover-within >= (quorum-timeout + 3 × timeout) + 1 % = 64s")]
     [InlineData("{ takeover-within = 36s }", "takeover-within: found takeover-within = 36s, timeout = 10s, quorum-timeout = 6s, expected takeover-within >= (quorum-timeout + 3 × timeout) + 1 % = 37s")]
-    [InlineData("{ timeout = 9s }\ncluster.timers.quorum-timeout = 4s", "timeout: found timeout = 9s, quorum-timeout = 4s, expected quorum-timeout + timeout > 15200ms")]
+    [InlineData("{ timeout = 9s, takeover-within = 1m }\ncluster.timers.quorum-timeout = 4s", "timeout: found timeout = 9s, quorum-timeout = 4s, expected quorum-timeout + timeout > 15200ms")]
     [InlineData("{ feed-for = 5500ms }", "feed-for: found feed-for = 5500ms, expected at least quorum-timeout = 6s")]
     [InlineData("{ feed-for = 11m }", "feed-for: found 11m, expected from 1s to 10m")]
-    [InlineData("{ feed-for = 65s }", "expected takeover-within >= (feed-for + 3 × timeout) + 1 % = 96s")]
+    [InlineData("{ feed-for = 65s, takeover-within = 1m }", "expected takeover-within >= (feed-for + 3 × timeout) + 1 % = 96s")]
     [InlineData("{ feed-for = 7s, timeout = 8s }", "expected feed-for + timeout > 15200ms")]
     [InlineData("{ force-softdog = perhaps }", "force-softdog: found perhaps, expected yes or no")]
     [InlineData("{ timeuot = 10s }", "timeuot: found an unknown key, expected \"timeout\"")]
@@ -40,7 +41,7 @@ public sealed class WatchdogReaderTests
     [Fact]
     public void A_timeout_below_an_agents_restart_time_breaks_both_constraints() =>
         Assert.Equal(["expected more than 5200ms", "expected quorum-timeout + timeout > 15200ms"],
-            ClusterErrors(Site + Line + "{ timeout = 5s }").Select(e => e[e.IndexOf("expected", StringComparison.Ordinal)..e.IndexOf(" (", StringComparison.Ordinal)]));
+            ClusterErrors(Site + Line + "{ timeout = 5s, takeover-within = 1m }").Select(e => e[e.IndexOf("expected", StringComparison.Ordinal)..e.IndexOf(" (", StringComparison.Ordinal)]));
 
     [Fact]
     public void Two_proofs_need_both_levels_on_each_host()
@@ -57,7 +58,8 @@ public sealed class WatchdogReaderTests
     {
         var before = ClusterConfigReader.Parse(Site).Whole();
         var after = ClusterConfigReader.Parse(Site + Line + "{ nowayout = no }").Whole();
-        Assert.Equal(["hosts.applejack.watchdog: none → /dev/watchdog0, 10s, without nowayout"], ConfigDiff.Between(before, after));
+        var change = Assert.Single(ConfigDiff.Between(before, after));
+        Assert.StartsWith("hosts.applejack.watchdog: none → /dev/watchdog0, 10s, without nowayout, fed for 65s", change);
     }
 
     [Fact]
@@ -66,7 +68,7 @@ public sealed class WatchdogReaderTests
         var read = ClusterConfigReader.Parse(Site + Line + "{ feed-for = 20s }");
         Assert.Contains(new("cluster.hosts.applejack.watchdog.feed-for", new(0, 6, 0)), read.NewKeys);
         var before = ClusterConfigReader.Parse(Site + Line + "{}").Whole();
-        Assert.EndsWith("fed for 20s without a majority", Assert.Single(ConfigDiff.Between(before, read.Whole())));
+        Assert.Contains("→ /dev/watchdog0, 10s, fed for 20s without a majority", Assert.Single(ConfigDiff.Between(before, read.Whole())));
     }
 
     [Fact]

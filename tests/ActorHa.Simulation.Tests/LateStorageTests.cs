@@ -13,7 +13,7 @@ public sealed class LateStorageTests
     public void No_vm_runs_before_the_one_that_it_starts_after_answers(int seconds)
     {
         var output = new Player().Play($"""
-            boot health=mail:tcp after=lists:mail after-timeout=lists:40 without-vm=tickets without-vm=monitor
+            boot settings=quick health=mail:tcp after=lists:mail after-timeout=lists:40 without-vm=tickets without-vm=monitor
             power applejack off
             power rainbowdash off
             storage applejack missing

@@ -30,7 +30,7 @@ public static class Site
                 Network.Second,
                 new(b.OnSecondLink.ToImmutableSortedDictionary(m => m, m => $"198.51.100.{b.OnSecondLink.IndexOf(m) + 1}"))),
         };
-        return b.IsNewSite ? NewSiteSettings.ApplyTo(config) : config;
+        return b.HasFileDefaults ? SiteDefaults.Complete(config, b.IsWritten) : config;
     }
 
     /// <summary>What a test may change.</summary>
@@ -60,8 +60,11 @@ public static class Site
         /// <summary>The fence levels of the hosts that have any.</summary>
         public IReadOnlyList<DeviceKind> Devices { get; set; } = [DeviceKind.Chassis];
 
-        /// <summary>Whether it has the settings that <c>actorha init</c> writes.</summary>
-        public bool IsNewSite { get; set; }
+        /// <summary>Whether it gets a file's defaults. Otherwise it has the values here, which make a story quick.</summary>
+        public bool HasFileDefaults { get; set; }
+
+        /// <summary>The keys that such a file sets, by their last word. The simulated guests shut down quickly.</summary>
+        public HashSet<string> Written { get; } = ["stop-grace"];
 
         /// <summary>Whether it begins in observe mode.</summary>
         public bool ObserveFirst { get; set; }
@@ -71,6 +74,8 @@ public static class Site
 
         /// <summary>Policies.</summary>
         public Policies Policies { get; set; } = new();
+
+        internal bool IsWritten(string key) => Written.Contains(key.Split('.')[^1]);
 
         /// <summary>Leaves a host out, of the VMs' homes too.</summary>
         public void Remove(MemberName host)

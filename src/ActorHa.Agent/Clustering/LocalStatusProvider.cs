@@ -66,6 +66,7 @@ public sealed class LocalStatusProvider(string version, Func<DecisionSnapshot?> 
     private static FenceCheckDto Check(MemberName host, Protection check, Instant now) =>
         new(host.Value, check.Ready, check.Detail, (long)(now - check.At).TotalMilliseconds, (long?)check.RoundTrip?.TotalMilliseconds)
         {
+            AnsweringLevels = check.Readings.Count,
             IdentifiesHost = check.IdentifiesHost,
         };
 

@@ -66,6 +66,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         _notifications = new NotificationModule(_agent, monitors);
         var setup = SetupModule.Register(_agent, _heartbeats);
         DoctorModule.Register(_agent, _cluster, vms);
+        DefaultsUpgradeJob.Register(_agent, _cluster);
         HookModule.Register(_agent, _cluster);
         HealthModule.Register(_agent, vms);
         _agent.Jobs.Add("failover rehearsal", FailoverRehearsal.RunAsync);

@@ -39,9 +39,8 @@ public static class HookModule
         {
             if (agent.Settings.Proxmox.InstallsHook) yield return "proxmox";
             // libvirt's hook delays other domains after a boot, and only the system's daemon calls it.
-            if (!HasVms("libvirt") || agent.Settings.Libvirt.Uri.Contains("/session", StringComparison.Ordinal)) yield break;
-            var s = agent.ReadModel.Now!.State;
-            if (s.IsObserving || s.InstallsHooks) yield return "libvirt";
+            var isSystem = !agent.Settings.Libvirt.Uri.Contains("/session", StringComparison.Ordinal);
+            if (isSystem && HasVms("libvirt")) yield return "libvirt";
         }
 
         bool HasVms(string driver) =>

@@ -22,6 +22,6 @@ internal static class ObserveRoutes
         server.MapPost<ModeCommand>(ApiContract.Protect, async command => string.IsNullOrWhiteSpace(command.Operator)
             ? throw new BadCommandException("operator: found nothing, expected the name of the operator")
             : await agent.Commands.IssueAsync(
-                new Protect(await agent.Parts.CountVoters(CancellationToken.None), command.Operator) { InstallsHooks = true }));
+                new Protect(await agent.Parts.CountVoters(CancellationToken.None), command.Operator)));
     }
 }

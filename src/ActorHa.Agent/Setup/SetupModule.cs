@@ -7,6 +7,7 @@ using ActorHa.Core;
 using ActorHa.Hooks;
 using ActorHa.Setup;
 using ActorHa.Setup.Joining;
+using ActorHa.Setup.Secrets;
 using ActorHa.Setup.Services;
 using Microsoft.Extensions.Logging;
 
@@ -47,6 +48,7 @@ public sealed class SetupModule
         if (!File.Exists(files.Peers)) return module;
         Every(LookForPeers, "peer list", module.FollowAsync);
         Every(LookForTokens, "secrets", secrets.FollowAsync);
+        if (!agent.Who.IsHost) Every(LookAtOthers, "fence passwords", module.DeleteUnusedPasswordsAsync);
         Every(LookAtOthers, "revocation", module.NoticeRevocationAsync);
         Every(LookAtOthers, "other CA", module.NoticeOtherAuthorityAsync);
         Every(LookForTokens, "member records", module.KeepRecordsAsync);
@@ -118,6 +120,13 @@ public sealed class SetupModule
         return member.ClientUrl?.StartsWith("https:", StringComparison.Ordinal) == true && await etcd.IsHealthyAsync(member, stop);
     }
 
+    private async Task DeleteUnusedPasswordsAsync(CancellationToken stop)
+    {
+        if (_agent.ReadModel.Confirmed is not { } state) return;
+        foreach (var path in await BlockingWork.RunAsync(() => WitnessPasswords.DeleteUnused(_files, state.Config, _agent.Who.Name)))
+            SetupLog.Done(_log, $"{path} is deleted, because this witness does not fence");
+    }
+
     private async Task NoticeRevocationAsync(CancellationToken stop)
     {
         using var etcd = _agent.ReadModel.Now is { View.Quorate: false } ? EtcdAdmin.Of(_agent.Settings) : null;
@@ -172,4 +181,7 @@ internal static partial class SetupLog
 
     [LoggerMessage(951, LogLevel.Warning, "the change of the secrets waits: {Why}")]
     public static partial void Waits(ILogger log, string why);
+
+    [LoggerMessage(952, LogLevel.Warning, "the defaults of this version are not in force yet: {Why}")]
+    public static partial void DefaultsWait(ILogger log, string why);
 }

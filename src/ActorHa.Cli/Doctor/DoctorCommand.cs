@@ -34,7 +34,7 @@ internal static class DoctorCommand
         var (cluster, findings) = await CheckAsync(call);
         var output = call.Terminal.Out;
         if (json) await output.WriteLineAsync(JsonSerializer.Serialize(findings, DoctorJson.Default.IReadOnlyListFindingDto));
-        else Print(output, findings, cluster, call.Terminal.Host.At("/etc/pve"));
+        else Print(output, findings, cluster);
         if (bundle is not null)
         {
             await SupportBundle.WriteAsync(call, bundle, findings, cluster);
@@ -101,7 +101,7 @@ internal static class DoctorCommand
         output.WriteLine(Terminal.Plain($"  actorha config set accepted-risks={string.Join(',', config.AcceptedRisks.Append("NAME"))}"));
     }
 
-    private static void Print(TextWriter output, IReadOnlyList<FindingDto> findings, CheckedCluster? cluster, string proxmoxFiles)
+    private static void Print(TextWriter output, IReadOnlyList<FindingDto> findings, CheckedCluster? cluster)
     {
         if (cluster?.Status.Situation is { } situation) output.WriteLine($"{Terminal.Plain(situation.Text)}\n");
         foreach (var group in FindingGroup.Of(findings.Where(finding => !finding.Folded)))
@@ -114,7 +114,7 @@ internal static class DoctorCommand
         if (cluster is null) return;
         PrintAccepted(output, findings, cluster.Config);
         foreach (var line in KeptCopyNotes.Of(cluster.Status, cluster.Now)) output.WriteLine(Terminal.Plain(line));
-        foreach (var line in SettingsNotes.Of(cluster.Status, cluster.Config, proxmoxFiles)) output.WriteLine(Terminal.Plain(line));
+        foreach (var line in SettingsNotes.Of(cluster.Status, cluster.Config)) output.WriteLine(Terminal.Plain(line));
         if (cluster.Status.Observing) output.WriteLine("The cluster is in observe mode until you run actorha protect.");
     }
 }

@@ -70,7 +70,7 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
         var self = plan.Members.FirstOrDefault(m => answers.Network.IsOwn(m.Address)) ?? plan.Members[0];
         const string offer = "Install the hook when observe mode ends, so that Proxmox VE asks the cluster before it starts a VM";
         var isProxmox = Directory.Exists(terminal.Host.At("/etc/pve/nodes"));
-        var hook = isProxmox && answers.AssumeYesOrNo(options.Hook, "--hook", offer, usual: true);
+        var hook = !isProxmox || answers.AssumeYesOrNo(options.Hook, "--hook", offer, usual: true);
         var serve = $"Serve a read-only dashboard on each member, with TLS and a password, on port {DashboardSettings.UsualPort}";
         var dashboard = answers.AssumeYesOrNo(options.Dashboard, "--dashboard", serve, usual: answers.Asks);
         const string disable = "Disable sleep on the hosts, which cannot be fenced while they can sleep";

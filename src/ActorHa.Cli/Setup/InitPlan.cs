@@ -48,18 +48,14 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         var nfsServers = self is not null && hasWatchdogs ? InitNfsQuestion.Ask(host, self.Name, answers) : [];
         if (!isProxmox) FindDomains(host, draft, report);
         if (options.NoVms) draft.Vms.Clear();
-        string Print() => new ClusterDraftPrinter("actorha init").PrintNew(draft, witness?.Name, memory) + linkLines;
-        foreach (var each in draft.Hosts.Where(each => each.Watchdog is not null))
-            each.Watchdog = NewSiteSettings.Fit(Generated(Print()), new(each.Name), each.Watchdog!);
-        var text = Print();
+        var text = new ClusterDraftPrinter("actorha init").PrintNew(draft, witness?.Name, memory) + linkLines;
 
         var roundTrip = witness is null ? null : answers.Network.RoundTripTo(witness.Address);
-        var isDistant = roundTrip > WitnessDistance.Near;
-        if (isDistant) text += AllowForDistance(Generated(text).Timers, roundTrip!.Value, choices.Notes);
+        if (roundTrip > WitnessDistance.Near) choices.Notes.Add(NoteOnDistance(roundTrip.Value));
         const string share = "Give the witness the fence passwords";
         var hasChoice = witness is not null && draft.Devices.Count > 0;
-        if (hasChoice && !answers.AssumeYesOrNo(options.WitnessFences, "--witness-fences", share, usual: !isDistant))
-            text += "\ncluster.policies.witness-fences = no\n";
+        if (hasChoice && answers.AssumeYesOrNo(options.WitnessFences, "--witness-fences", share, usual: false))
+            text += "\ncluster.policies.witness-fences = yes\n";
         if (options.ClearMmp is not null || (draft.HasClearableMmp && !options.NoVms))
             text = ClearMmpPrompt.Offer(text, Generated(text), answers, choices.Notes.Add, options.ClearMmp);
         text += InitNotifyQuestion.Ask(host, isProxmox, options, answers);
@@ -82,16 +78,12 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         return InitCableQuestion.Ask(hosts, members, answers) is { } cable ? $"\n# {InitCableQuestion.Comment}\n{cable}\n" : "";
     }
 
-    /// <summary>The lines for a distant witness.</summary>
-    private static string AllowForDistance(Timers timers, TimeSpan roundTrip, List<string> notes)
+    private static string NoteOnDistance(TimeSpan roundTrip)
     {
         var measured = $"the round trip to the witness takes {roundTrip.TotalMilliseconds:0} ms";
-        notes.Add(roundTrip > WitnessDistance.Limit
+        return roundTrip > WitnessDistance.Limit
             ? $"{measured}, and only {Units.Print(WitnessDistance.Limit)} are supported: choose a nearer machine"
-            : $"{measured}. The timers allow for that, and a failover takes a few seconds longer (docs/witness.md)");
-        // The margin keeps a slightly longer measurement by the agent from becoming a finding of doctor.
-        var lines = NewSiteKeys.ForDistance(timers, roundTrip * 1.25).Select(each => $"cluster.{each.Key} = {each.Value}\n");
-        return $"\n# Lengthened because {measured}.\n{string.Concat(lines)}";
+            : $"{measured}. The timers allow for that, and a failover takes a few seconds longer (docs/witness.md)";
     }
 
     private static (ClusterDraft, ImportReport) ReadProxmox(LocalMachine host, string? witness)

@@ -33,7 +33,8 @@ internal static class InitPlanText
 
     private static IEnumerable<string> OfMachines(LocalMachine host, InitChoices choices)
     {
-        if (choices.InstallsHook) yield return "Once protected, a hook makes Proxmox VE ask before starting a VM.";
+        var isProxmox = Directory.Exists(host.At("/etc/pve/nodes"));
+        if (choices.InstallsHook && isProxmox) yield return "Once protected, a hook makes Proxmox VE ask before starting a VM.";
         if (choices.HasDashboard) yield return $"Each member serves a read-only dashboard on port {DashboardSettings.UsualPort}.";
         if (choices.DisablesSleep) yield return "Sleep will be disabled on each host.";
         if (choices.Plan.NfsServers is [_, ..] servers)

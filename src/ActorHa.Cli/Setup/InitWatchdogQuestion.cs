@@ -10,13 +10,8 @@ internal static class InitWatchdogQuestion
     /// <summary>The kind of <c>--fence</c> for a watchdog alone.</summary>
     public const string Alone = "watchdog";
 
-    /// <summary>
-    /// A new host's watchdog before it is fitted to the network. Its limit allows for an Intel timer that cannot be set to half.
-    /// </summary>
-    public static readonly WatchdogConfig Usual = new("/dev/watchdog0", TimeSpan.FromSeconds(10), ForceSoftdog: false, NeedsNowayout: true)
-    {
-        TakeoverWithin = TimeSpan.FromSeconds(70),
-    };
+    /// <summary>A new host's watchdog. Its other times follow from the site.</summary>
+    public static readonly WatchdogConfig Usual = new("/dev/watchdog0", TimeSpan.FromSeconds(10), ForceSoftdog: false, NeedsNowayout: true);
 
     private const string SmartPlugs =
         "A smart plug for each host would prove it off within seconds, without a watchdog, as long as the plug itself has power.";
@@ -73,8 +68,7 @@ internal static class InitWatchdogQuestion
         yield return $"A failover by watchdog takes {FailoverTime(timers, watchdog, staysOpen)}.";
         yield return $"The price: a host with VMs resets itself after {reset} without a majority, or if its agent stays down.";
         var shortest = watchdog with { FeedFor = null };
-        var hasOneLink = NewSiteSettings.Fit(config, host, shortest).FeedFor is not null;
-        if (hasOneLink)
+        if (SiteDefaults.HasOneLink(config, host))
             yield return "With a direct cable between the hosts, no outage of the switch would reset them, "
                 + $"and that failover would take {FailoverTime(timers, shortest, staysOpen)} (docs/network.md).";
     }

@@ -28,7 +28,7 @@ internal sealed class SetupCommands(Action<Command, Func<CommandContext, ParseRe
         var hook = Text("--hook", "ANSWER", "Install Proxmox VE's hook on the hosts when observe mode ends: yes (default) or no");
         var dashboard = Text("--dashboard", "ANSWER", "Serve the dashboard on every member: yes, or no (default with --yes)");
         var sleep = Text("--disable-sleep", "ANSWER", "Mask systemd's sleep targets on each host: yes, or no (default with --yes)");
-        var fences = Text("--witness-fences", "ANSWER", "Give the witness the fence passwords: yes (default in a LAN) or no");
+        var fences = Text("--witness-fences", "ANSWER", "Give the witness the fence passwords: yes, or no (default)");
         var notify = Text("--notify", "TARGET", $"Where notifications go: {InitNotifyQuestion.Form} (default on Proxmox VE: local-mail)");
         var server = Text("--mail-server", "HOST:PORT", "The mail server for that address");
         var clearMmp = Text("--clear-mmp", "ANSWER", "Let containers fail over without ext4's wait: yes, or no (default)");

@@ -54,7 +54,7 @@ public static class ClusterConfigReader
     public static IReadOnlyCollection<string> AskedKeys(HoconDocument document)
     {
         var reader = new Reader(document, ReferenceConfig.Root);
-        ReadCluster(reader, new());
+        ReadCluster(reader, new(document), new());
         return reader.Asked;
     }
 
@@ -72,7 +72,7 @@ public static class ClusterConfigReader
                 "");
         var reader = new Reader(document, ReferenceConfig.Root);
         var doubts = new ConfigWarnings();
-        var config = ReadCluster(reader, doubts);
+        var config = ReadCluster(reader, new(document), doubts);
         DuplicateKeyCheck.Look(document, doubts);
         DnsDependencyCheck.LookAtDevices(document.Root, doubts);
         var errors = reader.Finish();
@@ -91,7 +91,7 @@ public static class ClusterConfigReader
         };
     }
 
-    private static ClusterConfig ReadCluster(Reader reader, ConfigWarnings doubts)
+    private static ClusterConfig ReadCluster(Reader reader, WrittenKeys written, ConfigWarnings doubts)
     {
         // A file may hold the parts of members as well (their own reader checks them).
         reader.Root.Value("member");
@@ -100,7 +100,8 @@ public static class ClusterConfigReader
         var cluster = reader.Root.Child("cluster");
         var name = cluster.Name("name");
         var observeFirst = cluster.Boolean("observe-first");
-        var timers = TimerKeys.Read(cluster.Child("timers"));
+        var timerKeys = cluster.Child("timers");
+        var timers = TimerKeys.Read(timerKeys);
         var choices = cluster.Child("policies");
         var policies = ReadPolicies(choices);
         if (policies is { FreezeAtMost: not null, Shutdown: not ShutdownPolicy.Freeze })
@@ -108,7 +109,8 @@ public static class ClusterConfigReader
                 $"a limit, and shutdown = {ConfigDiff.Word(policies.Shutdown)}", "shutdown = freeze",
                 $"with {ConfigDiff.Word(policies.Shutdown)}, VMs move at once and never wait");
         var devices = FenceDeviceReader.Read(cluster, doubts);
-        var hosts = ReadHosts(cluster, devices, timers, doubts);
+        Dictionary<MemberName, Section> watchdogs = [];
+        var hosts = ReadHosts(cluster, devices, watchdogs, doubts);
         var witnesses = ReadWitnesses(cluster, hosts);
         var entries = cluster.NamedEntries("vms", ReferenceConfig.Template("vm"));
         var vms = entries.ToImmutableSortedDictionary(e => new VmName(e.Name), e => VmReader.Read(e.Section, hosts, doubts));
@@ -138,7 +140,11 @@ public static class ClusterConfigReader
             Ignored = ReadIgnored(cluster),
             AcceptedRisks = [.. cluster.Texts("accepted-risks").Select(risk => risk.Text)],
             Links = links,
+            DefaultsRevision = SiteDefaults.Revision,
         };
+        config = SiteDefaults.Complete(config, written.Has);
+        TimerKeys.Check(timerKeys, config.Timers);
+        foreach (var (host, section) in watchdogs) WatchdogReader.Check(section, config.Hosts[host].Watchdog!, config.Timers);
         // After a syntax error, missing hosts or witnesses may be in the lines that could not be parsed.
         if (reader.Broken) return config;
         if (hosts.Count < 2)
@@ -170,13 +176,14 @@ public static class ClusterConfigReader
         GuestLink = section.Text("guest-link").ToLowerInvariant(),
         IsolationLimit = section.Duration("isolation-limit", TimeSpan.FromSeconds(10), TimeSpan.FromDays(30)),
         MigrationTimeout = section.Duration("migration-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromHours(12)),
-        FreezeAtMost = section.Value("freeze-at-most") is null
-            ? null
-            : section.Duration("freeze-at-most", TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)),
+        FreezeAtMost = section.OptionalDuration("freeze-at-most", TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)),
     };
 
     private static ImmutableSortedDictionary<MemberName, HostConfig> ReadHosts(
-        Section cluster, ImmutableSortedDictionary<string, DeviceConfig> devices, Timers timers, ConfigWarnings doubts)
+        Section cluster,
+        ImmutableSortedDictionary<string, DeviceConfig> devices,
+        Dictionary<MemberName, Section> watchdogs,
+        ConfigWarnings doubts)
     {
         var owners = new Dictionary<(DeviceConfig, string), string>();
         return cluster.NamedEntries("hosts", ReferenceConfig.Template("host")).ToImmutableSortedDictionary(
@@ -184,7 +191,7 @@ public static class ClusterConfigReader
             e => new HostConfig(
                 e.Section.Size("memory", Mebibyte, MaxMemory) / Mebibyte,
                 FencingReader.Read(e.Section, e.Name, devices, owners, doubts),
-                WatchdogReader.Read(e.Section, timers)));
+                WatchdogReader.SectionOf(e.Section) is { } section ? WatchdogReader.Read(watchdogs[new(e.Name)] = section) : null));
     }
 
     private static ImmutableSortedSet<string> ReadIgnored(Section cluster)

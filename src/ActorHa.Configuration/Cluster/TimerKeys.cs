@@ -12,6 +12,9 @@ public sealed record TimerKey(string Key, Func<Timers, TimeSpan> Get, Func<Timer
 /// <summary>All timers with their keys, and the inequalities that must hold between them.</summary>
 public static class TimerKeys
 {
+    /// <summary>The accepted risk of a site that wants a shorter <c>suspect-after</c> than the default.</summary>
+    public const string ShortTimers = "short-timers";
+
     /// <summary>One line per property of <see cref="Timers"/>; a test proves that none is missing.</summary>
     public static readonly IReadOnlyList<TimerKey> All =
     [
@@ -70,10 +73,17 @@ public static class TimerKeys
     private static readonly TimeSpan MinDuration = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(30);
 
+    /// <summary>A key without a value is left for <see cref="SiteDefaults"/>.</summary>
     internal static Timers Read(Section section)
     {
         var timers = new Timers();
-        foreach (var key in All) timers = key.With(timers, section.Duration(key.Key, MinDuration, MaxDuration));
+        foreach (var key in All.Where(key => section.Value(key.Key) is not null))
+            timers = key.With(timers, section.Duration(key.Key, MinDuration, MaxDuration));
+        return timers;
+    }
+
+    internal static void Check(Section section, Timers timers)
+    {
         foreach (var constraint in Constraints)
             if (!constraint.Keys.Any(section.IsBad) && !constraint.Holds(timers))
             {
@@ -82,6 +92,5 @@ public static class TimerKeys
                 var found = string.Join(", ", constraint.Keys.Select(k => $"{k} = {Units.Print(All.Single(a => a.Key == k).Get(timers))}"));
                 section.Violate(blamed, found, constraint.Expected, constraint.Why);
             }
-        return timers;
     }
 }

@@ -17,9 +17,6 @@ public sealed record ConfigChange(string Key, string Text)
 /// <summary>The difference between two configurations as an operator reads it before saying yes.</summary>
 public static class ConfigDiff
 {
-    /// <summary>The default of <c>takeover-within</c>, which a watchdog's description leaves out.</summary>
-    private static readonly TimeSpan UsualTakeover = new WatchdogConfig("", default, false, false).TakeoverWithin;
-
     /// <summary>
     /// One line for each change, in a fixed order: <c>timers.suspect-after: 2s → 3s</c>, <c>vms.mail: added</c>.
     /// Empty when both mean the same, however they were written.
@@ -30,6 +27,8 @@ public static class ConfigDiff
     /// <summary>The changes between two configurations, each with its key.</summary>
     public static IReadOnlyList<ConfigChange> Changes(ClusterConfig before, ClusterConfig after)
     {
+        // A first configuration is compared with what a file gets by default.
+        if (before.Hosts.IsEmpty) before = SiteDefaults.Complete(before, _ => false);
         var lines = new List<ConfigChange>();
         Compare(lines, "name", before.Name, after.Name);
         Compare(lines, "observe-first", YesNo(before.ObserveFirst), YesNo(after.ObserveFirst));
@@ -93,6 +92,9 @@ public static class ConfigDiff
         static string Shown(string value) => value.Length > 0 ? value : "(empty)";
     }
 
+    /// <summary>A VM's <c>stop-grace</c> in words.</summary>
+    public static string StopGraceOf(VmConfig vm) => vm.StopGraceIsTold ? "from its hypervisor" : Units.Print(vm.StopGrace);
+
     /// <summary>A choice as the file has it: <c>stay-off</c>.</summary>
     internal static string Word(Enum choice) => JsonNamingPolicy.KebabCaseLower.ConvertName($"{choice}");
 
@@ -133,7 +135,7 @@ public static class ConfigDiff
         if (watchdog.ForceSoftdog) parts.Add("softdog accepted");
         if (!watchdog.NeedsNowayout) parts.Add("without nowayout");
         if (watchdog.FeedFor is { } feedFor) parts.Add($"fed for {Units.Print(feedFor)} without a majority");
-        if (watchdog.TakeoverWithin != UsualTakeover) parts.Add($"takeover within {Units.Print(watchdog.TakeoverWithin)}");
+        parts.Add($"takeover within {Units.Print(watchdog.TakeoverWithin)}");
         return string.Join(", ", parts);
     }
 
@@ -143,7 +145,7 @@ public static class ConfigDiff
         ("memory", v.MemoryIsTold ? "from its hypervisor" : Units.PrintMebibytes(v.MemoryMb)),
         ("failover", YesNo(v.Failover)), ("preemptible", YesNo(v.Preemptible)),
         ("hosts", v.Hosts.IsEmpty ? "all" : string.Join(", ", v.Hosts)), ("max-restarts", Number(v.MaxRestarts)),
-        ("steady-after", Units.Print(v.SteadyAfter)), ("stop-grace", Units.Print(v.StopGrace)),
+        ("steady-after", Units.Print(v.SteadyAfter)), ("stop-grace", StopGraceOf(v)),
         ("on-guest-shutdown", Word(v.OnGuestShutdown)), ("on-hypervisor-stop", Word(v.OnHypervisorStop)),
         ("after", Listed(v.After)), ("after-timeout", Units.Print(v.AfterTimeout)),
         ("with", Listed(v.With)), ("apart-from", Listed(v.ApartFrom)),

@@ -12,21 +12,27 @@ internal static partial class WatchdogReader
     private static readonly TimeSpan MaxFeedFor = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan MaxTakeover = TimeSpan.FromHours(1);
 
-    /// <param name="host">The host's object.</param>
-    /// <param name="timers">The cluster's timers, read before.</param>
-    public static WatchdogConfig? Read(Section host, Timers timers)
+    /// <summary>The watchdog's object in a host's; null if it has none.</summary>
+    public static Section? SectionOf(Section host) => host.Optional("watchdog", ReferenceConfig.Template("watchdog"));
+
+    /// <summary>A time without a value is left for <see cref="SiteDefaults"/>.</summary>
+    public static WatchdogConfig Read(Section section)
     {
-        if (host.Optional("watchdog", ReferenceConfig.Template("watchdog")) is not { } section) return null;
         // /dev/watchdog is another name of one of these; only by its number is the device found in /sys/class/watchdog.
         var device = section.Parsed("device", "/dev/watchdog and a number, as /dev/watchdog0", t => DevicePath().IsMatch(t) ? t : null);
         var timeout = section.Duration("timeout", MinTimeout, WatchdogTiming.MaxTimeout);
-        var takeover = section.Duration("takeover-within", MinTimeout, MaxTakeover);
-        var config = new WatchdogConfig(device ?? "", timeout, section.Boolean("force-softdog"), section.Boolean("nowayout"))
+        return new(device ?? "", timeout, section.Boolean("force-softdog"), section.Boolean("nowayout"))
         {
-            TakeoverWithin = takeover,
-            FeedFor = section.Value("feed-for") is null ? null : section.Duration("feed-for", MinFeedFor, MaxFeedFor),
+            TakeoverWithin = section.OptionalDuration("takeover-within", MinTimeout, MaxTakeover) ?? default,
+            FeedFor = section.OptionalDuration("feed-for", MinFeedFor, MaxFeedFor),
         };
-        if (section.IsBad("timeout") || section.IsBad("feed-for")) return config;
+    }
+
+    /// <summary>Checks the times in force.</summary>
+    public static void Check(Section section, WatchdogConfig config, Timers timers)
+    {
+        if (section.IsBad("timeout") || section.IsBad("feed-for")) return;
+        var (timeout, takeover) = (config.Timeout, config.TakeoverWithin);
         var feedTime = config.FeedTime(timers);
         var feedKey = config.FeedFor is null ? "quorum-timeout" : "feed-for";
         var foundFeed = $"{feedKey} = {Units.Print(feedTime)}";
@@ -44,17 +50,15 @@ internal static partial class WatchdogReader
                 $"{feedKey} + timeout > {Units.Print(WatchdogTiming.StuckMind + WatchdogTiming.AgentRestart)}",
                 "an agent whose decision loop stalls exits, and must have restarted before the watchdog resets its host");
         var wait = WatchdogTiming.Wait(feedTime, timeout);
-        var tooLong = config.FeedFor is null ? "timeout" : "feed-for";
         if (!section.IsBad("takeover-within") && wait > takeover)
-            section.Violate(section.Sets("takeover-within") ? "takeover-within" : tooLong,
+            section.Violate("takeover-within",
                 $"takeover-within = {Units.Print(takeover)}, {found}, {foundFeed}",
                 $"takeover-within >= ({feedKey} + 3 × timeout) + 1 % = {Math.Ceiling(wait.TotalSeconds):0}s",
                 "this host's VMs may fail over only after its watchdog is certain to have reset it");
-        return config;
     }
 
     /// <summary>Whether an agent whose decision loop stalls has exited and restarted before the reset.</summary>
-    public static bool OutlastsAStalledAgent(WatchdogConfig config, Timers timers) =>
+    private static bool OutlastsAStalledAgent(WatchdogConfig config, Timers timers) =>
         config.FeedTime(timers) + config.Timeout > WatchdogTiming.StuckMind + WatchdogTiming.AgentRestart;
 
     [GeneratedRegex("^/dev/watchdog[0-9]{1,3}$")]

@@ -48,7 +48,8 @@ public static class SecretCheck
     {
         var at = (part.Value as HoconObject)?.Fields.GetValueOrDefault("secrets")?.KeyOrigin ?? part.Value.Origin;
         // No host switches itself off.
-        var plugs = config.Hosts.Where(h => h.Key != settings.Name).SelectMany(h => h.Value.Fencing).SelectMany(l => l.Plugs);
+        var targets = config.Hosts.Where(h => h.Key != settings.Name && config.MayFence(settings.Name));
+        var plugs = targets.SelectMany(h => h.Value.Fencing).SelectMany(l => l.Plugs);
         foreach (var device in plugs.Select(p => p.Device).Distinct().Order(StringComparer.Ordinal))
         {
             foreach (var secret in DeviceSecrets.Of(device, config.Devices[device]))

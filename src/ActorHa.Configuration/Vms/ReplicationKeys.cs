@@ -13,9 +13,9 @@ internal static class ReplicationKeys
     {
         vm = vm with
         {
-            MaxDataLoss = section.Value(Bound) is null ? null : section.Duration(Bound, TimeSpan.FromSeconds(1), TimeSpan.FromDays(366)),
+            MaxDataLoss = section.OptionalDuration(Bound, TimeSpan.FromSeconds(1), TimeSpan.FromDays(366)),
             MixedDisks = section.Boolean("mixed-disks"),
-            WaitForHost = section.Duration("wait-for-host", TimeSpan.Zero, TimeSpan.FromDays(1)),
+            WaitForHost = section.OptionalDuration("wait-for-host", TimeSpan.Zero, TimeSpan.FromDays(1)) ?? default,
         };
         if (vm.MaxDataLoss is null) return vm;
         if (!DriverCapabilities.Of(vm.Driver).Replicates && !section.IsBad("driver"))

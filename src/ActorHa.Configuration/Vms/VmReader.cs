@@ -26,7 +26,7 @@ internal static class VmReader
             Hosts: ReadHosts(section, hosts),
             MaxRestarts: section.Integer("max-restarts", 0, 1000),
             SteadyAfter: section.Duration("steady-after", TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)),
-            StopGrace: section.Duration("stop-grace", TimeSpan.Zero, TimeSpan.FromHours(1)),
+            StopGrace: section.OptionalDuration("stop-grace", TimeSpan.Zero, VmConfig.MaxStopGrace) ?? default,
             Driver: driver,
             Definition: definition)
         {

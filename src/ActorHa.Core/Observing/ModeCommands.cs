@@ -3,11 +3,7 @@ namespace ActorHa.Core;
 /// <summary>Ends observe mode.</summary>
 /// <param name="Voters">How many voting members etcd has; null = it did not say.</param>
 /// <param name="Operator">The operator's name.</param>
-public sealed record Protect(int? Voters, string Operator) : Command(Operator)
-{
-    /// <summary>See <see cref="ProtectionBegan.InstallsHooks"/>.</summary>
-    public bool InstallsHooks { get; init; }
-}
+public sealed record Protect(int? Voters, string Operator) : Command(Operator);
 
 /// <summary>Gives all VMs back to their hypervisors, and returns to observe mode.</summary>
 public sealed record Unprotect(string Operator) : Command(Operator);
@@ -64,7 +60,7 @@ public static class ModeCommands
     {
         if (!s.IsObserving) return Decision.Already("the cluster is not in observe mode");
         if (Obstacles(s, v, c.Voters).ToList() is { Count: > 0 } obstacles) return Decision.Refused(string.Join("; ", obstacles));
-        var began = new ProtectionBegan(c.Operator) { InstallsHooks = c.InstallsHooks };
+        var began = new ProtectionBegan(c.Operator);
         return Decision.Record("protect", $"{c.Operator} ends observe mode: running VMs are adopted without a restart", began);
     }
 

@@ -17,7 +17,7 @@ public sealed record ObservationBegan(string Operator) : Event
 [Since("0.3.0")]
 public sealed record ProtectionBegan(string Operator) : Event
 {
-    /// <summary>From now on each host installs libvirt's hook, unless an operator has declined it there.</summary>
+    /// <summary>Releases before 0.9.0 installed libvirt's hook only after this. No rule reads it, but it is part of stored states.</summary>
     [Since("0.4.0")]
     public bool InstallsHooks { get; init; }
 

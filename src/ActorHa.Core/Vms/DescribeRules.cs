@@ -12,6 +12,9 @@ public sealed record VmDescription(VmName Vm, long MemoryMb, MemberName? Home, s
     /// <summary>The guest's name in the hypervisor, if that is not the VM's name.</summary>
     public string? Alias { get; init; }
 
+    /// <summary>The time that the hypervisor would give its guest to shut down; null = not known.</summary>
+    public TimeSpan? ShutdownTime { get; init; }
+
     /// <summary>The problem concerns only this host, which reports it wherever the VM runs.</summary>
     public bool IsOfThisHost { get; init; }
 

@@ -16,6 +16,7 @@ public sealed record DriverCapabilities
         Replicates = true,
         UsualStart = TimeSpan.FromSeconds(2),
         DefinitionsLocked = TimeSpan.FromSeconds(8),
+        UsualShutdown = TimeSpan.FromMinutes(3),
     };
 
     private static readonly DriverCapabilities ProxmoxContainer = Proxmox with
@@ -62,6 +63,9 @@ public sealed record DriverCapabilities
 
     /// <summary>How long one start takes on an idle host. The forecast uses it until a failover has been measured.</summary>
     public TimeSpan UsualStart { get; private init; }
+
+    /// <summary>A guest's time to shut down, by the defaults of <c>libvirt-guests</c> and pve-manager's <c>stopall</c>.</summary>
+    public TimeSpan UsualShutdown { get; private init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>How long after a host's death the hypervisor cannot move a definition. Only the forecast uses it.</summary>
     public TimeSpan DefinitionsLocked { get; private init; }

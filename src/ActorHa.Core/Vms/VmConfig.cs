@@ -28,8 +28,15 @@ public sealed record VmConfig(
     string Driver,
     string Definition)
 {
-    /// <summary>The default <c>stop-grace</c>. It is also used for a removed VM whose own value was not recorded.</summary>
+    /// <summary>The <c>stop-grace</c> of a removed VM whose own value was not recorded.</summary>
     public static readonly TimeSpan UsualStopGrace = TimeSpan.FromSeconds(60);
+
+    /// <summary>The longest <c>stop-grace</c>.</summary>
+    public static readonly TimeSpan MaxStopGrace = TimeSpan.FromHours(1);
+
+    /// <summary>The file omits <c>stop-grace</c>, which follows the hypervisor instead (<see cref="VmShutdownTimeDescribed"/>).</summary>
+    [Since("0.9.0")]
+    public bool StopGraceIsTold { get; init; }
 
     /// <summary>
     /// The file omits the memory size, which comes from the hypervisor's configuration instead (<see cref="VmDescribed"/>).

@@ -73,6 +73,10 @@ public sealed record VmState
     [Since("0.2.0")]
     public TimeSpan? StopGrace { get; init; }
 
+    /// <summary>See <see cref="VmShutdownTimeDescribed"/>; null = it has not differed from the hypervisor's default.</summary>
+    [Since("0.9.0")]
+    public TimeSpan? ShutdownTime { get; init; }
+
     /// <summary>The host that its hypervisor would start it on by itself; null = none, or any.</summary>
     [Since("0.2.0")]
     public MemberName? Home { get; init; }

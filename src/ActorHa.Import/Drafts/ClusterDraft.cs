@@ -23,9 +23,6 @@ internal sealed class ClusterDraft
     /// <summary>What a host's shutdown does with its VMs; null for the default.</summary>
     public Core.ShutdownPolicy? Shutdown { get; set; }
 
-    /// <summary>Proxmox VE has ZFS and no shared storage, so every failover uses a replica.</summary>
-    public bool HasOnlyReplicas { get; set; }
-
     public List<DeviceDraft> Devices { get; } = [];
 
     /// <summary>Hosts in the order in which they were met.</summary>
@@ -142,9 +139,6 @@ internal sealed record VmDraft(string Name, string Driver)
 
     /// <summary>The running time after which the VM's restart count is reset; null for the default.</summary>
     public TimeSpan? SteadyAfter { get; set; }
-
-    /// <summary>The time that the guest gets to shut down; null for the default.</summary>
-    public TimeSpan? StopGrace { get; set; }
 
     /// <summary>The VMs that it starts after.</summary>
     public SortedSet<string> After { get; } = new(StringComparer.Ordinal);

@@ -84,29 +84,16 @@ internal sealed class ClusterDraftPrinter(string source)
     {
         if (hosts.Exists(host => host.Watchdog is not null))
             Note("watchdog: resets a host with VMs that loses the quorum, so that they can fail over without a fence device.");
-        if (hosts.Exists(host => host.Watchdog?.FeedFor is not null))
-            Note("feed-for: outlasts a restart of the only switch. With a second link, actorha doctor offers a faster failover.");
         foreach (var host in hosts)
-        {
-            if (host.Watchdog is not { } watchdog) continue;
-            var feedFor = watchdog.FeedFor is { } time ? $", feed-for = {Units.Print(time)}" : "";
-            var times = $"timeout = {Units.Print(watchdog.Timeout)}{feedFor}, takeover-within = {Units.Print(watchdog.TakeoverWithin)}";
-            Line($"{host.Name}.watchdog {{ device = {Value(watchdog.Device)}, {times} }}");
-        }
+            if (host.Watchdog is { } watchdog)
+                Line($"{host.Name}.watchdog {{ device = {Value(watchdog.Device)}, timeout = {Units.Print(watchdog.Timeout)} }}");
     }
 
     private void PrintSettings(ClusterDraft draft)
     {
-        foreach (var key in draft.HasOnlyReplicas ? NewSiteKeys.WithReplicas : NewSiteKeys.All)
-        {
-            Note(key.Effect);
-            Set(key.Key, key.Value);
-        }
-        if (draft.Shutdown is { } shutdown)
-        {
-            Note("What a host's shutdown does with its VMs, as Proxmox VE's shutdown_policy said.");
-            Set("policies.shutdown", shutdown.ToString().ToLowerInvariant());
-        }
+        if (draft.Shutdown is not { } shutdown) return;
+        Note("What a host's shutdown does with its VMs, as Proxmox VE's shutdown_policy said.");
+        Set("policies.shutdown", shutdown.ToString().ToLowerInvariant());
         _text.Append('\n');
     }
 
@@ -249,7 +236,6 @@ internal sealed class ClusterDraftPrinter(string source)
             if (others.Count > 0) Line($"{key} = [ {string.Join(", ", others.Select(Value))} ]");
         if (vm.MaxRestarts is { } restarts) Line(string.Create(CultureInfo.InvariantCulture, $"max-restarts = {restarts}"));
         if (vm.SteadyAfter is { } steady) Line($"steady-after = {Units.Print(steady)}");
-        if (vm.StopGrace is { } grace) Line($"stop-grace = {Units.Print(grace)}");
         foreach (var (key, value) in vm.Proposals) Note($"{key} = {value}");
         // The definition's lines are not indented, because the indentation would become part of the value.
         if (vm.Definition is { } definition) Line($"definition = {HoconPrinter.Quoted(definition)}");

@@ -127,7 +127,8 @@ internal sealed class AddGuestsOperation(IOperatorSession session)
     {
         if (draft.Proposal is not { } warning) return text;
         var keys = draft.Proposals.ToDictionary();
-        var question = $"Let {name} lose up to {keys["max-data-loss"]} of writes if its host is not back within {keys["wait-for-host"]}?";
+        var wait = Hocon.Units.Print(Core.SiteDefaults.WaitForHost);
+        var question = $"Let {name} lose up to {keys["max-data-loss"]} of writes if its host is not back within {wait}?";
         if (!session.AcceptsLoss(question)) return text;
 
         _warnings[guest].Remove(warning);

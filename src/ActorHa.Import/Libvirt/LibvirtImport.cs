@@ -50,7 +50,6 @@ internal sealed class LibvirtImport(ImportReport report, ImportedSecretFiles sec
             vm = new VmDraft(draft.VmNames.For(name), "libvirt") { Source = name };
             draft.Vms.Add(vm);
         }
-        vm.StopGrace = NewSiteSettings.LibvirtStopGrace;
         // The agent finds a running domain by its UUID, or else by its name.
         if (vm.Name != name && uuid is not null)
             report.Changed(at, $"the domain {name} is called {vm.Name} here; where it runs it is found by its <uuid>");

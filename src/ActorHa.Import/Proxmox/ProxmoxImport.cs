@@ -26,7 +26,6 @@ internal sealed class ProxmoxImport(ImportFileReader reader, ImportReport report
     public void Read(ProxmoxFiles files)
     {
         foreach (var path in files.Storages) _storages.Read(reader.Read(path));
-        draft.HasOnlyReplicas = _storages.HasOnlyReplicas;
         foreach (var path in files.Replications) _storages.ReadReplications(reader.Read(path));
         foreach (var path in files.Ha) _ha.Read(reader.Read(path));
         if (files.Datacenter is { } datacenter && !IsForExistingCluster)
@@ -174,7 +173,6 @@ internal sealed class ProxmoxImport(ImportFileReader reader, ImportReport report
         report.Changed(config.AtOf("onboot"), config["onboot"] is "1"
             ? $"{vm.Name}: ActorHa starts it, not its host at boot: onboot is set to 0 while the VM is managed, and restored afterwards"
             : $"{vm.Name} was not started with its host; {whenStopped}");
-        vm.StopGrace = ProxmoxShutdownTime.Of(config["startup"]);
         if (config["startup"] is { } order) _startup.Read(order, config.AtOf("startup"), vm);
     }
 

@@ -30,7 +30,6 @@ internal sealed class ProxmoxReplication(ProxmoxStorages storages, ProxmoxVmFile
 
         var bound = BoundFor(job);
         vm.Proposals.Add(("max-data-loss", bound ?? "DURATION"));
-        vm.Proposals.Add(("wait-for-host", Units.Print(Core.NewSiteSettings.WaitForHost)));
         if (ties.HasSharedDisks) vm.Proposals.Add(("mixed-disks", "yes"));
         var when = job.IsEnabled ? $"schedule {job.Schedule}" : "it is disabled";
         var mixed = ties.HasSharedDisks ? ", and its shared disks would be newer than the others" : "";

@@ -15,11 +15,6 @@ internal sealed class ProxmoxStorages
     /// <summary>The storages that were read.</summary>
     public IEnumerable<ProxmoxStorage> All => _storages.Values;
 
-    /// <summary>Whether guests' disks can lie on local ZFS, and on no shared storage.</summary>
-    public bool HasOnlyReplicas =>
-        All.Any(storage => storage is { TakesDisks: true, ZfsPool: not null })
-        && !All.Any(storage => storage is { TakesDisks: true, IsShared: true });
-
     /// <summary>Takes a storage.cfg.</summary>
     public void Read(ImportFile file)
     {

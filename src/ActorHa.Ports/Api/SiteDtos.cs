@@ -70,6 +70,9 @@ public sealed record OwnWordDto(
 /// <param name="RoundTripMs">Duration of the device's answer, ms.</param>
 public sealed record FenceCheckDto(string Host, bool Ready, string Detail, long AgeMs, long? RoundTripMs)
 {
+    /// <summary>How many of the host's fence levels have answered.</summary>
+    public int AnsweringLevels { get; init; }
+
     /// <summary>Each of the host's devices has shown, by an address or a serial number, that its plug is this host's.</summary>
     public bool IdentifiesHost { get; init; }
 }

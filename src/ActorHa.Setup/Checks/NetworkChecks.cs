@@ -98,7 +98,9 @@ internal static class NetworkChecks
                 "witness-distance",
                 $"{measured}, and beyond {Units.Print(WitnessDistance.Limit)} a failover may be late or fail",
                 $"move it to a nearer machine: actorha member replace {machine.Name} ADDRESS, on a host");
-        var changes = NewSiteKeys.ForDistance(machine.Config.Timers, roundTrip).Select(each => $"{each.Key}={each.Value}").ToList();
+        var (timers, fitting) = (machine.Config.Timers, WitnessDistance.Fit(machine.Config.Timers, roundTrip));
+        var changes = TimerKeys.All.Where(key => key.Get(fitting) != key.Get(timers))
+            .Select(key => $"timers.{key.Key}={Units.Print(key.Get(fitting))}").ToList();
         if (changes.Count > 0)
             yield return machine.Warning(
                 "witness-timers",

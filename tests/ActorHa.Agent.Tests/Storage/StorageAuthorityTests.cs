@@ -39,12 +39,12 @@ public sealed class StorageAuthorityTests
     {
         var client = new StorageClient("ext4", "lvm:vm-302-disk-0", "applejack") { IsOfAnyBoot = true };
         var state = StateWith(client).With(Lost, h => h with { SwitchedOff = new(0, ByOperator: false, 0, 0) });
-        state = state with { Config = state.Config with { Timers = new() { SuspectAfter = NewSiteSettings.SuspectAfter } } };
+        state = state with { Config = state.Config with { Timers = new() { SuspectAfter = SiteDefaults.SuspectAfter } } };
         var (stalledAt, readsOff) = (_now, PeerView.Unheard with { Verdict = Verdict.PoweredOff, Power = Power.Off });
         ShowLateView();
 
         Assert.Equal([client], EvictableWhile(ShowLateView));
-        Assert.True(_now - stalledAt >= NewSiteSettings.SuspectAfter);
+        Assert.True(_now - stalledAt >= SiteDefaults.SuspectAfter);
 
         void ShowLateView() => Show(state, CurrentView() with
         {

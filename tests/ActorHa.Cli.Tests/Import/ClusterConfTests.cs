@@ -41,11 +41,6 @@ public sealed class ClusterConfTests : IDisposable
             cluster {
               name = harmony
 
-              # A host with power outlasts a short stall or loss of its link. One that reads off does not wait for this.
-              timers.suspect-after = 10s
-              # A running host that ActorHa has powered off is powered on again.
-              policies.power-on-after-fence = restore
-
               devices {
                 chassis {
                   driver = modular-server

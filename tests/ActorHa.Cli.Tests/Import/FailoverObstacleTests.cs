@@ -35,10 +35,10 @@ public sealed class FailoverObstacleTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "ide2: nas:iso/a.iso,media=cdrom", "30m wait-for-host=3m")]
-    [InlineData("schedule */1", "", "5m wait-for-host=3m")]
-    [InlineData("schedule monthly", "", "DURATION wait-for-host=3m")]
-    [InlineData("schedule */2:00", "scsi1: nas:101/vm-101-disk-0.raw", "4h wait-for-host=3m mixed-disks=yes")]
+    [InlineData("", "ide2: nas:iso/a.iso,media=cdrom", "30m")]
+    [InlineData("schedule */1", "", "5m")]
+    [InlineData("schedule monthly", "", "DURATION")]
+    [InlineData("schedule */2:00", "scsi1: nas:101/vm-101-disk-0.raw", "4h mixed-disks=yes")]
     public async Task A_loss_is_proposed_for_a_replicated_vm_and_never_set(string job, string disk, string proposal)
     {
         bench.File("pve/replication.cfg", $"local: 101-0\n\ttarget birch\n\t{job}\n");

@@ -328,7 +328,7 @@ public sealed class LibvirtTests : IDisposable
         var (code, text, _) = await bench.Import("libvirt", bench.File("mail.xml", Mail), "--cluster-conf", cluster);
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains(
-            "# Its memory follows its hypervisor, and was 4208M.\n      hosts = [ luna, celestia ]\n      stop-grace = 5m\n"
+            "# Its memory follows its hypervisor, and was 4208M.\n      hosts = [ luna, celestia ]\n"
             + "      definition = \"\"\"<domain ",
             text,
             StringComparison.Ordinal);

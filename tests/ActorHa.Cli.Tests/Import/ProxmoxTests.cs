@@ -79,7 +79,6 @@ public sealed class ProxmoxTests : IDisposable
                   # Its memory follows its hypervisor, and was 4208M.
                   hosts = [ celestia, luna ]
                   after = [ lists-example-org ]
-                  stop-grace = 2m
                   definition = "101"
                 }
 
@@ -89,7 +88,6 @@ public sealed class ProxmoxTests : IDisposable
                   priority = 900
                   # Its memory follows its hypervisor, and was 2152M.
                   hosts = [ luna, celestia ]
-                  stop-grace = 3m
                   definition = "102"
                 }
               }
@@ -243,7 +241,7 @@ public sealed class ProxmoxTests : IDisposable
         Assert.Contains("fencing = [ { device = ims, plug = 2 } ]", text, StringComparison.Ordinal);
         Assert.Contains("    mail {\n", text, StringComparison.Ordinal);
         Assert.Contains(
-            "hosts = [ luna, celestia ]\n      after = [ lists-example-org ]\n      stop-grace = 2m\n      definition = \"101\"",
+            "hosts = [ luna, celestia ]\n      after = [ lists-example-org ]\n      definition = \"101\"",
             text,
             StringComparison.Ordinal);
         Assert.DoesNotContain("vm-101", text, StringComparison.Ordinal);

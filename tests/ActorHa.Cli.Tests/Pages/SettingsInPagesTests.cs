@@ -53,7 +53,7 @@ public sealed partial class SettingsInPagesTests : IDisposable
     [InlineData("Run `actorha config set timers.suspect-after=800ms`.")]
     [InlineData("Run `actorha vm set mail priorty=200`.")]
     [InlineData("Set `failback = sometimes`.")]
-    [InlineData("```\ncluster.hosts.pve1.watchdog.feed-for = 65s\n```")]
+    [InlineData("```\ncluster.hosts.pve1.watchdog.feed-for = 1s\n```")]
     [InlineData("```hocon\nmember.update-comand = [ /bin/true ]\n```")]
     public async Task A_wrong_setting_is_detected(string text) =>
         Assert.NotNull(await WhyRefusedAsync(Assert.Single(ExamplesOf(new Page("page.md", text)))));

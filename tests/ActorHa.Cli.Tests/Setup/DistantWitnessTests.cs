@@ -24,13 +24,12 @@ public sealed class DistantWitnessTests : IDisposable
     public void Dispose() => _machine.Dispose();
 
     [Theory]
-    [InlineData(1, 400, true)]
-    [InlineData(20, 600, false)]
-    [InlineData(80, 1000, false)]
-    public void Init_fits_the_timers_to_the_round_trip_and_doctor_agrees(int roundTripMs, int challengeMs, bool fences)
+    [InlineData(1)]
+    [InlineData(20)]
+    [InlineData(98)]
+    public void The_default_timers_fit_every_allowed_round_trip(int roundTripMs)
     {
         var config = Plan(Lan with { RoundTripTo = _ => TimeSpan.FromMilliseconds(roundTripMs) }, Options).Config;
-        Assert.Equal((TimeSpan.FromMilliseconds(challengeMs), fences), (config.Timers.Challenge, config.Policies.WitnessFences));
         Assert.Empty(Findings(config, roundTripMs + 2));
     }
 
@@ -38,7 +37,7 @@ public sealed class DistantWitnessTests : IDisposable
     public void Doctor_gives_the_timers_for_a_witness_that_has_moved_away()
     {
         var finding = Assert.Single(Findings(Plan(Lan, Options).Config with { Timers = new() }, 80));
-        Assert.EndsWith("actorha config set timers.challenge=1s timers.suspect-after=2600ms", finding.Fix);
+        Assert.EndsWith("actorha config set timers.suspect-after=2600ms timers.challenge=1s", finding.Fix);
     }
 
     [Fact]

@@ -185,43 +185,14 @@ public sealed class DoctorTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "timers.suspect-after=10s policies.power-on-after-fence=restore")]
-    [InlineData("timers.agent-grace = 5s, accepted-risks = [stay-off]", "timers.suspect-after=10s timers.agent-grace=10s")]
-    [InlineData("accepted-risks = [short-timers, stay-off]", "timers.suspect-after=800ms timers.mind-timeout=800ms")]
-    [InlineData("timers.suspect-after = 10s, policies.power-on-after-fence = on", null)]
-    public async Task Longer_or_shorter_timers_are_a_note_with_one_command_and_no_finding(string keys, string? proposed)
+    [InlineData("", null)]
+    [InlineData("timers.suspect-after = 2s", null)]
+    [InlineData("accepted-risks = [short-timers]", "timers.suspect-after=800ms timers.mind-timeout=800ms")]
+    public async Task A_shorter_timer_is_proposed_only_to_a_site_that_asks_for_it(string keys, string? proposed)
     {
         var printed = await NotesAsync(keys, Drilled with { ProposedSuspectAfterMs = 800 });
         var command = printed.Split('\n').SingleOrDefault(line => line.Contains("suspect-after=", StringComparison.Ordinal));
         Assert.Equal(proposed, command?["  actorha config set ".Length..]);
-    }
-
-    [Theory]
-    [InlineData("{}", false, 65.0)]
-    [InlineData("{}", true, null)]
-    [InlineData("{ feed-for = 65s, takeover-within = 127s }", true, null)]
-    [InlineData("{ feed-for = 90s, takeover-within = 127s }", false, 90.0)]
-    [InlineData("{ feed-for = 20s, timeout = 6s }", true, 20.0)]
-    [InlineData("{}, accepted-risks = [watchdog-times]", false, null)]
-    public async Task The_offered_command_fits_a_watchdog_to_the_links(string watchdog, bool hasSecondLink, double? feedFor)
-    {
-        var link = hasSecondLink ? ", links.direct { applejack = 198.51.100.1, rainbowdash = 198.51.100.2 }" : "";
-        var keys = $"hosts.applejack.watchdog {watchdog}{link}";
-        var offered = (await NotesAsync(keys, Drilled)).Split('\n').First(line => line.Contains("config set", StringComparison.Ordinal));
-
-        await using var agent = await FakeAgent.StartAsync();
-        agent.Answers["GET /config"] = new ConfigDto(7, "", $"{Config}\ncluster {{ {keys} }}");
-        agent.Answers["GET /status"] = Drilled;
-        agent.Answers[$"POST {ApiContract.ConfigApply}"] = new CommandResult(true, "applied");
-        var (code, _, error) = await Run.Plain(agent, [.. offered.Trim().Split(' ').Skip(1)]);
-        Assert.True(code == ExitCodes.Ok, error);
-        var body = agent.Heard.Last(heard => heard.Request == $"POST {ApiContract.ConfigApply}").Body;
-        var applied = System.Text.Json.JsonSerializer.Deserialize<ApplyConfigCommand>(body, ApiContract.Json)!;
-        var config = ClusterConfigReader.Parse(applied.Text).Whole();
-        Assert.Equal(feedFor, config.Hosts[new("applejack")].Watchdog!.FeedFor?.TotalSeconds);
-        Assert.Empty(NewSiteKeys.MissingIn(config));
-        Assert.True(!hasSecondLink || Core.NewSiteSettings.AllowsOneLink(config.Hosts[new("applejack")].Watchdog!));
-        Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "config", "set", "hosts.rainbowdash.watchdog.feed-for=20s")).Code);
     }
 
     [Fact]

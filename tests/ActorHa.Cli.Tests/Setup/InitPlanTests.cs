@@ -84,9 +84,9 @@ public sealed class InitPlanTests : IDisposable
     }
 
     [Theory]
-    [InlineData("13.1\n", "takes 96 s")]
-    [InlineData("12.11\n", "takes 106 s")]
-    [InlineData("trixie/sid\n", "takes 106 s")]
+    [InlineData("13.1\n", "takes 95 s")]
+    [InlineData("12.11\n", "takes 105 s")]
+    [InlineData("trixie/sid\n", "takes 105 s")]
     public void The_plan_gives_the_failover_time_of_this_system(string debian, string time)
     {
         _machine.With("/etc/debian_version", debian);
@@ -111,7 +111,7 @@ public sealed class InitPlanTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "", 65.0, "takes 96 s")]
+    [InlineData("", "", 65.0, "takes 95 s")]
     [InlineData(" 198.51.100.1", " 198.51.100.2", null, "takes 36 s")]
     public void The_times_of_the_watchdogs_fit_the_links(string ofAsh, string ofElm, double? feedFor, string time)
     {
@@ -119,7 +119,6 @@ public sealed class InitPlanTests : IDisposable
         WithNodes($"ash 192.0.2.11{ofAsh}", $"elm 192.0.2.12{ofElm}");
         var config = Make(new InitOptions { Witness = "witness=192.0.2.13", Fence = "watchdog" }).Config;
         Assert.All(config.Hosts.Values, host => Assert.Equal(feedFor, host.Watchdog!.FeedFor?.TotalSeconds));
-        Assert.Empty(Configuration.NewSiteKeys.MissingIn(config));
         var said = Consequences(config);
         Assert.Contains(time, said);
         Assert.Equal(feedFor is not null, said.Contains("With a direct cable", StringComparison.Ordinal));
@@ -185,15 +184,15 @@ public sealed class InitPlanTests : IDisposable
     }
 
     [Fact]
-    public void A_new_site_gets_the_patient_settings_and_a_file_without_them_keeps_its_meaning()
+    public void Init_writes_no_tuning_and_a_hand_written_file_gets_the_same_values()
     {
-        var (made, patient) = (Make(Chassis).Config, Core.NewSiteSettings.ApplyTo(Core.ClusterConfig.None));
-        Assert.Equal((patient.Timers, patient.Policies), (made.Timers, made.Policies));
+        var made = Make(Chassis);
+        Assert.DoesNotMatch("timers|policies|stop-grace", made.Text);
 
         var file = Path.Combine(AppContext.BaseDirectory, "hocon", "lab.conf");
         var options = new InitOptions { Config = file, Hosts = ["applejack=192.0.2.11", "rainbowdash=192.0.2.12"] };
-        var kept = Make(options with { Witness = Chassis.Witness }).Config;
-        Assert.Equal((new Core.Timers(), new Core.Policies()), (kept.Timers, kept.Policies));
+        var own = Make(options with { Witness = Chassis.Witness }).Config;
+        Assert.Equal((made.Config.Timers, made.Config.Policies), (own.Timers, own.Policies));
     }
 
     [Fact]

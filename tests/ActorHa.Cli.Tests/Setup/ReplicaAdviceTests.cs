@@ -1,7 +1,6 @@
 using ActorHa.Cli.Doctor;
 using ActorHa.Cli.Setup;
 using ActorHa.Cli.Tests.Import;
-using ActorHa.Configuration;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Tests.Setup;
@@ -9,42 +8,22 @@ namespace ActorHa.Cli.Tests.Setup;
 /// <summary>What the commands write and say for a site with ZFS replication.</summary>
 public sealed class ReplicaAdviceTests
 {
-    [Theory]
-    [InlineData("", "30s", true)]
-    [InlineData("nfs: nas\n\tpath /mnt/pve/nas\n\tcontent backup,iso\n", "30s", true)]
-    [InlineData("nfs: nas\n\tpath /mnt/pve/nas\n\tcontent images\n", "10s", false)]
-    public async Task A_new_site_without_shared_storage_gets_the_longer_timers(string storage, string timer, bool keepsIfRoom)
+    [Fact]
+    public async Task An_import_leaves_the_timers_to_the_guests_whatever_a_backup_NAS_allows()
     {
         using var bench = new ImportBench();
-        bench.File("pve/nodes/ash/qemu-server/101.conf", "name: mail\nscsi0: tank:vm-101-disk-0\n");
-        bench.File("pve/storage.cfg", $"zfspool: tank\n\tpool tank\n\n{storage}");
+        bench.File("pve/nodes/ash/qemu-server/101.conf", "name: mail\nscsi0: tank:vm-101-disk-0\nstartup: down=20\n");
+        bench.File("pve/storage.cfg", "zfspool: tank\n\tpool tank\n\nnfs: nas\n\tpath /mnt/pve/nas\n\tcontent images,backup\n");
         bench.File("pve/corosync.conf", "nodelist {\n node {\n  name: ash\n }\n node {\n  name: birch\n }\n}\n");
 
         var (_, text, _) = await bench.Import("proxmox", bench.At("pve"));
 
-        Assert.Contains($"timers.suspect-after = {timer}", text, StringComparison.Ordinal);
-        Assert.Equal(keepsIfRoom, text.Contains("policies.unsent-writes = keep-if-room", StringComparison.Ordinal));
+        Assert.Contains("mail {", text, StringComparison.Ordinal);
+        Assert.DoesNotMatch("timers|policies|stop-grace", text);
     }
 
     [Fact]
-    public void An_older_site_with_only_replicas_is_offered_the_timers_and_the_wait()
-    {
-        var config = ClusterConfigReader.Parse("""
-            cluster {
-              name = office, witnesses = [ witness ], accepted-risks = [ stay-off ]
-              hosts { ash { memory = 2G, fencing = [] }, birch { memory = 2G, fencing = [] } }
-              timers.suspect-after = 10s
-              vms.mail { driver = proxmox, definition = 101, max-data-loss = 10m }
-            }
-            """).Whole();
-
-        var offered = NewSiteKeys.MissingIn(config).Select(key => $"{key.Key}={key.Value}");
-
-        Assert.Equal(["timers.suspect-after=30s", "timers.agent-grace=30s", "vms.mail.wait-for-host=3m"], offered);
-    }
-
-    [Fact]
-    public async Task The_offered_settings_of_a_guest_are_accepted_by_config_set()
+    public async Task The_times_of_a_guest_are_accepted_by_config_set()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /config"] = new ConfigDto(7, "", """

@@ -94,6 +94,7 @@ public sealed class SetupChecksTests : IDisposable
     public void A_missing_fence_agent_is_named_with_its_package(string release, string fix)
     {
         var config = Config.Replace("modular-server, address = 192.0.2.2, user = fencer", "fence-agent, agent = fence_ipmilan");
+        config += "\ncluster.policies.witness-fences = yes\n";
         _machine.With("/etc/debian_version", release);
         Assert.Equal(fix, Assert.Single(Find(config, "witness")).Fix);
         _machine.With("/usr/sbin/fence_ipmilan", "");

@@ -54,6 +54,24 @@ public sealed class StoredMemberFilesTests
         Assert.True(Certificates.IsSignedBy(renewed, machine.Files.Authorities));
     }
 
+    [Theory]
+    [InlineData("0.3.0", "witness", "no", true)]
+    [InlineData("0.8.0", "witness", "no", true)]
+    [InlineData("0.8.0", "witness", "yes", false)]
+    [InlineData("0.8.0", "rainbowdash", "no", false)]
+    public void Only_a_witness_that_does_not_fence_deletes_its_passwords_and_it_still_starts(
+        string release, string member, string witnessFences, bool isDeleted)
+    {
+        using var machine = Install(release, member);
+        var text = File.ReadAllText(Stored(release, "applejack", "cluster.conf"));
+        var config = ClusterConfigReader.Parse($"{text}\ncluster.policies.witness-fences = {witnessFences}\n").Whole();
+
+        WitnessPasswords.DeleteUnused(machine.Files, config, new(member));
+
+        Assert.Equal(!isDeleted, File.Exists(machine.Files.PasswordFile("ims-password")));
+        Assert.Equal(!isDeleted, SettingsOf(machine).PasswordOf("ims") is not null);
+    }
+
     /// <summary>Only etcd's unit reads these files, so they must be what today's set-up would give it.</summary>
     [Theory]
     [MemberData(nameof(All))]

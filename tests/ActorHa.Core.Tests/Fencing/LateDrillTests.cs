@@ -86,7 +86,7 @@ public sealed class LateDrillTests
     private static DrillEnded Drill(string fault)
     {
         var player = new Player();
-        player.Play($"devices bmc\nboot settings=init without-vm=tickets\nboot-time 120\n{fault}\ndrill rainbowdash\nrun 240\n----\n");
+        player.Play($"devices bmc\nboot without-vm=tickets\nboot-time 120\n{fault}\ndrill rainbowdash\nrun 240\n----\n");
         return player.World.Journal.Entries.SelectMany(entry => entry.Events).OfType<DrillEnded>().Last();
     }
 }

@@ -68,8 +68,8 @@ public sealed partial class WatchdogRuleTests
     public void Other_times_apply_at_once()
     {
         var c = Owner(WithDogs().And(Arms(A)));
-        c.And(new ConfigurationApplied(2, "sha2", "", NewSiteSettings.ApplyTo(c.State.Config), "operator")).Settle();
-        Assert.Equal(NewSiteSettings.FeedForWithOneLink, c.State.Host(A).Watchdog?.FeedFor);
+        c.And(new ConfigurationApplied(2, "sha2", "", SiteDefaults.Complete(c.State.Config, key => key.StartsWith("vms.", StringComparison.Ordinal)), "operator")).Settle();
+        Assert.Equal(SiteDefaults.FeedForWithOneLink, c.State.Host(A).Watchdog?.FeedFor);
     }
 
     [Theory]

@@ -9,11 +9,11 @@ public sealed class ReplayTests
 {
     public static TheoryData<string> Worlds =>
     [
-        "boot\npower applejack off\nrun 20\npower applejack on\nrun 40\n----\n",
-        "boot\nfreeze applejack\nrun 10\nthaw applejack\nrun 30\n----\n",
-        "boot\nvm move mail rainbowdash\nrun 5\nkill-vm rainbowdash mail\nrun 5\nvm stop lists\nrun 5\n----\n",
-        "boot\nappend rainbowdash unknown\npower applejack off\nrun 20\n----\n",
-        "boot\nmaintenance on 20\nkill-agent rainbowdash\nrun 40\nvm stop mail\nrun 5\nhand-start rainbowdash mail\nrun 10\n----\n",
+        "boot settings=quick\npower applejack off\nrun 20\npower applejack on\nrun 40\n----\n",
+        "boot settings=quick\nfreeze applejack\nrun 10\nthaw applejack\nrun 30\n----\n",
+        "boot settings=quick\nvm move mail rainbowdash\nrun 5\nkill-vm rainbowdash mail\nrun 5\nvm stop lists\nrun 5\n----\n",
+        "boot settings=quick\nappend rainbowdash unknown\npower applejack off\nrun 20\n----\n",
+        "boot settings=quick\nmaintenance on 20\nkill-agent rainbowdash\nrun 40\nvm stop mail\nrun 5\nhand-start rainbowdash mail\nrun 10\n----\n",
     ];
 
     [Theory]
@@ -82,7 +82,7 @@ public sealed class ReplayTests
     [Fact]
     public void The_same_scenario_gives_the_same_output_twice()
     {
-        const string story = "boot\npower applejack off\nrun 20\n----\n";
+        const string story = "boot settings=quick\npower applejack off\nrun 20\n----\n";
         Assert.Equal(new Player().Play(story), new Player().Play(story));
     }
 }

@@ -56,7 +56,7 @@ public sealed class ObserveTests
     {
         var s = Case.TheSite().And(new HostSilencesRecorded(A, Sec(4), 1)).State;
         Assert.StartsWith("applejack was silent for 4 s", SilenceRules.Warning(s));
-        Assert.Null(SilenceRules.Warning(s with { Config = NewSiteSettings.ApplyTo(s.Config) }));
+        Assert.Null(SilenceRules.Warning(s with { Config = SiteDefaults.Complete(s.Config, _ => false) }));
         Assert.Null(SilenceRules.Warning(s with { Config = s.Config with { AcceptedRisks = ["silence/applejack"] } }));
     }
 

@@ -22,7 +22,7 @@ internal sealed class SimulatedOutage : IDisposable
         var config = Site.Config(site =>
         {
             var hosts = SiteSize.Two.Hosts;
-            (site.IsNewSite, site.Devices) = (true, [device]);
+            (site.HasFileDefaults, site.Devices) = (true, [device]);
             site.Vms.Clear();
             site.Vms[new("mail")] = Site.Builder.Vm(50, 64, [hosts[0], hosts[1]]) with { Driver = "proxmox" };
             site.Vms[new("blogs")] = Site.Builder.Vm(50, 64, [hosts[1], hosts[0]]) with { Driver = "proxmox" };

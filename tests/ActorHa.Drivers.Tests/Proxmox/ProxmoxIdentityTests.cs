@@ -16,6 +16,17 @@ public sealed class ProxmoxIdentityTests
     private const string Node = "hosta", Uuid = "5ab0c2e4-1111-4222-8333-444455556666";
 
     [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_shutdown_timeout_that_is_raised_later_is_described()
+    {
+        await using var cluster = new StandInCluster(true, Node);
+        var vm = cluster.Add(Node, "startup: down=5");
+        var agent = cluster.Agent(Node, [vm]);
+        await UntilAsync(async () => (await DescribeAsync(agent, vm.Vm)).ShutdownTime == TimeSpan.FromSeconds(5));
+        cluster.Do(Node, "qm", "set", vm.Id, "--startup", "down=40");
+        await UntilAsync(async () => (await DescribeAsync(agent, vm.Vm)).ShutdownTime == TimeSpan.FromSeconds(40));
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
     public async Task A_new_vm_under_the_id_of_a_destroyed_one_is_left_alone_also_when_that_leaves_the_configuration()
     {
         await using var cluster = new StandInCluster(true, Node);

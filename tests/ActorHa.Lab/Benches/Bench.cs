@@ -35,7 +35,7 @@ public static class Bench
         var options = BenchOptions.Parse(words);
         var site = new SiteDescription { Name = paths.DerivedName(), Driver = options.Driver, LightWitness = options.LightWitness };
         if (options.ThreeHosts) site = site.WithThreeHosts();
-        site = site with { Device = options.Device, Services = options.Probes > 0, HostsSign = true, HasNewSiteSettings = true };
+        site = site with { Device = options.Device, Services = options.Probes > 0, HostsSign = true, HasFileDefaults = true };
         if (options.EtcdBatch is { } batch) site = site with { Etcd = site.Etcd with { BatchInterval = batch } };
         if (options.Agent is { } agent)
             site = site with { AgentCommand = $"{(agent.EndsWith(".dll", StringComparison.Ordinal) ? "dotnet " : "")}{agent} {Config}" };

@@ -50,7 +50,7 @@ public sealed class Demonstration(LabPaths paths, string driver, TextWriter outp
     private async Task<bool> ShowAsync(SiteDescription description)
     {
         Title("A site of two hosts, a witness and a chassis, on this machine");
-        var site = await RunningSite.UpAsync(description with { HasNewSiteSettings = true }, paths, s => output.WriteLine($"  {s}"));
+        var site = await RunningSite.UpAsync(description with { HasFileDefaults = true }, paths, s => output.WriteLine($"  {s}"));
         Table(await site.StatusAsync("witness"));
         await output.WriteLineAsync("  waiting a few seconds, because an agent that has just started is slower to fence");
         await RunningSite.AwaitWarmUpAsync();

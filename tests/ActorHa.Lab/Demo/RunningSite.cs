@@ -34,7 +34,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
     {
         var third = site.Members.Any(member => member.Name == SiteDescription.ThirdHost) ? SiteDescription.ThirdHost : "witness";
         var lab = await LabBuilder.UpAsync(site, paths, fresh: true, progress);
-        var configurer = site.HostsSign ? "rainbowdash" : third;
+        var configurer = site.Configurer ?? (site.HostsSign ? "rainbowdash" : third);
         var running = new RunningSite(lab, paths) { Third = third, Configurer = configurer, HasProbes = site.Services };
         async Task<bool> IsQuorateAsync() =>
             await running.StatusAsync(third) is { Quorate: true } && await running.StatusAsync(configurer) is { Quorate: true };
@@ -64,7 +64,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
     /// Waits until the agents of a new site have heard each other for <c>suspect-after</c>. Before that, a member listens for another 2 s
     /// before it powers a host off, so the failover would not be that of a site in operation.
     /// </summary>
-    public static Task AwaitWarmUpAsync() => Task.Delay(Core.NewSiteSettings.SuspectAfter);
+    public static Task AwaitWarmUpAsync() => Task.Delay(Core.SiteDefaults.SuspectAfter);
 
     /// <summary>Drills the watchdog of an empty host, and returns the result's text.</summary>
     /// <exception cref="LabException">It has not passed.</exception>

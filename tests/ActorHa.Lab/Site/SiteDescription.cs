@@ -58,8 +58,11 @@ public sealed record SiteDescription
     /// <summary>With <see cref="Unconfigured"/>: the folder of a Debian that each member boots, without anything of ActorHa.</summary>
     public string? Root { get; init; }
 
-    /// <summary>The timers and policies that <c>actorha init</c> writes.</summary>
-    public bool HasNewSiteSettings { get; init; }
+    /// <summary>The member that applies the first configuration; null = the usual one.</summary>
+    public string? Configurer { get; init; }
+
+    /// <summary>No timer or policy is set. Otherwise a silent host is fenced within 2 s and stays off, so that trials are quick.</summary>
+    public bool HasFileDefaults { get; init; }
 
     /// <summary>The witness keeps no history database, as <c>actorha init</c> sets it up.</summary>
     public bool LightWitness { get; init; }

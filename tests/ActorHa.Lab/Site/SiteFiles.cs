@@ -126,18 +126,28 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
             """;
     }
 
+    private static string QuickSettings => """
+
+        cluster.timers.suspect-after = 2s
+        cluster.policies.power-on-after-fence = stay-off
+        cluster.policies.witness-fences = yes
+
+        """;
+
     /// <summary>The cluster's file: <c>hocon/lab.conf</c>, with what its driver adds, its directory replaced by this lab's.</summary>
     public string ClusterConf()
     {
         var text = Resource("lab.conf") + DriverConf();
         if (site.Services) text += ServiceGuest.Conf(site.Driver, text);
-        if (site.HasNewSiteSettings) text += string.Concat(NewSiteKeys.All.Select(key => $"\ncluster.{key.Key} = {key.Value}\n"));
         return text.Replace(LabPaths.DefaultDir, paths.Dir) + ThirdHostConf() + FencingConf();
     }
 
-    /// <summary>The part of the cluster's file that names the fence devices and the watchdogs.</summary>
+    /// <summary>The part of the cluster's file that says how hosts are fenced.</summary>
     public string FencingConf() =>
-        Devices.ClusterConf() + string.Concat(site.DrilledWatchdogs.Select(host => $"\ncluster.hosts.{host}.watchdog.timeout = 10s\n"));
+        (site.HasFileDefaults ? "" : QuickSettings) + Devices.ClusterConf() + string.Concat(site.DrilledWatchdogs.Select(WatchdogConf));
+
+    private string WatchdogConf(string host) => $"\ncluster.hosts.{host}.watchdog.timeout = 10s\n"
+        + (site.HasFileDefaults ? "" : $"cluster.hosts.{host}.watchdog.feed-for = 6s\n");
 
     /// <summary>The third host is as small as rainbowdash: together they have room for all VMs that fail over.</summary>
     private string ThirdHostConf() => site.Members.Any(member => member.Name == SiteDescription.ThirdHost)

@@ -159,10 +159,9 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
     private void Configure(Site.Builder site)
     {
         var hosts = SiteSize.Two.Hosts;
-        site.IsNewSite = true;
+        site.HasFileDefaults = true;
+        site.Written.Clear();
         site.Devices = Devices;
-        site.Timers = WitnessDistance.Fit(site.Timers, WitnessRoundTrip);
-        site.Policies = site.Policies with { WitnessFences = WitnessRoundTrip <= WitnessDistance.Near };
         if (HasSecondLink) site.OnSecondLink.AddRange(hosts);
         if (HasWatchdogs) new Watchdogs(WatchdogLevel.Beside).Configure(site);
         site.Vms.Clear();
@@ -173,7 +172,6 @@ public sealed record EverydaySite(string Name, string Description, SiteStorage S
                 Driver = IsProxmox ? "proxmox" : "libvirt",
                 Definition = SimStorage.Definition([guest.Name.Value]),
                 MaxDataLoss = guest.FailsOver && HasReplicas ? MaxDataLoss : null,
-                WaitForHost = guest.FailsOver && HasReplicas ? WaitForHost : TimeSpan.Zero,
             };
     }
 }

@@ -118,7 +118,8 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>The configuration.</summary>
     public ClusterConfig Config() => Site.Config(b =>
     {
-        (b.IsNewSite, b.Devices) = (IsNewSite, Devices);
+        (b.HasFileDefaults, b.Devices) = (IsNewSite, Devices);
+        b.Written.Add("wait-for-host");
         b.Vms.Clear();
         for (var i = 0; i < Vms; i++)
             b.Vms[new($"vm{i}")] = Site.Builder.Vm(100 - (i * 5), 64, HostsOf(i)) with

@@ -9,7 +9,7 @@ public sealed class NewShellySite : SiteUnderTest
 {
     protected override string Agent => Path.Combine(Needs.Artifacts!, "actorha-agent.dll");
 
-    protected override SiteDescription Describe(SiteDescription site) => site with { Device = "shelly", HasNewSiteSettings = true };
+    protected override SiteDescription Describe(SiteDescription site) => site with { Device = "shelly", HasFileDefaults = true };
 }
 
 /// <summary>Redfish BMCs that lose their power with their hosts, no watchdogs, and the settings that <c>actorha init</c> writes.</summary>
@@ -18,7 +18,7 @@ public sealed class NewRedfishSite : SiteUnderTest
     protected override string Agent => Path.Combine(Needs.Artifacts!, "actorha-agent.dll");
 
     protected override SiteDescription Describe(SiteDescription site) =>
-        site with { Device = "redfish", BmcsDieWithHosts = true, HasNewSiteSettings = true };
+        site with { Device = "redfish", BmcsDieWithHosts = true, HasFileDefaults = true };
 }
 
 [Trait("Length", "Long")]

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
-using ActorHa.Configuration;
 using ActorHa.FaultyAgent;
 using ActorHa.Lab;
 using Xunit.Abstractions;
@@ -159,13 +158,8 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
         return await reader.ReadLineAsync();
     }
 
-    /// <summary>Applies these links, with the keys that <c>doctor</c> then offers.</summary>
-    private async Task ConfigureAsync(string links)
-    {
-        var text = $"{await File.ReadAllTextAsync(Site.Paths.ClusterConf)}\n{links}\n";
-        var offered = NewSiteKeys.MissingIn(ClusterConfigReader.Parse(text).Whole());
-        await Site.ConfigureAsync(text + string.Concat(offered.Select(key => $"cluster.{key.Key} = {key.Value}\n")));
-    }
+    private async Task ConfigureAsync(string links) =>
+        await Site.ConfigureAsync($"{await File.ReadAllTextAsync(Site.Paths.ClusterConf)}\n{links}\n");
 
     private async Task RestartSwitchAsync()
     {
@@ -197,7 +191,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
         var proof = Assert.Single(await EventsAsync("witness"), e => e.Name == "HostFenced");
         Assert.Equal("watchdog", proof.Json.GetProperty("proof").GetProperty("method").GetString());
         Assert.InRange(announced, 0, goalSeconds);
-        var wait = TimeSpan.FromSeconds(announced) - Core.NewSiteSettings.SuspectAfter;
+        var wait = TimeSpan.FromSeconds(announced) - Core.SiteDefaults.SuspectAfter;
         Assert.True(recovery.Proven - recovery.Noticed >= wait.TotalMilliseconds, $"{recovery}");
         await RenewAsync();
     }
@@ -225,6 +219,7 @@ public sealed class NewWatchdogSite : SiteUnderTest
 
     protected override SiteDescription Describe(SiteDescription site) => site with
     {
+        HasFileDefaults = true,
         Systemd = true,
         Device = "redfish",
         BmcsDieWithHosts = true,

@@ -125,15 +125,18 @@ public abstract class SiteUnderTest : IAsyncLifetime
     }
 
     /// <summary>Gives the witness a command, which must be accepted.</summary>
-    public async Task CommandAsync<T>(string path, T command)
+    public async Task CommandAsync<T>(string path, T command, string member = "witness")
     {
-        var result = await Running.PostAsync("witness", path, command);
+        var result = await Running.PostAsync(member, path, command);
         Assert.True(result.Accepted, result.Because);
     }
 
     /// <summary>Applies a configuration: the site's own is in <see cref="LabPaths.ClusterConf"/>.</summary>
-    public async Task ConfigureAsync(string text) =>
-        await CommandAsync(ApiContract.ConfigApply, new ApplyConfigCommand(text, (await Running.StatusAsync("witness"))!.ConfigNumber, "test"));
+    public async Task ConfigureAsync(string text, string member = "witness")
+    {
+        var number = (await Running.StatusAsync("witness"))!.ConfigNumber;
+        await CommandAsync(ApiContract.ConfigApply, new ApplyConfigCommand(text, number, "test"), member);
+    }
 
     /// <summary>A VM as a member knows it.</summary>
     public async Task<VmDto?> VmAsync(string vm, string member = "witness") => (await Running.StatusAsync(member))?.Vms.SingleOrDefault(v => v.Name == vm);

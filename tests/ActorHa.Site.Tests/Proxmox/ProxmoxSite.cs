@@ -84,6 +84,8 @@ public class ProxmoxSite : SiteUnderTest
             File.WriteAllText(Path.Combine(bin, "actorha.conf"), $$"""
                 include "{{Paths.Etc(host)}}/actorha.conf"
                 member.proxmox { config-dir = "{{Mount}}", qm = "{{bin}}/qm", pvecm = "{{bin}}/pvecm" }
+                # Some tests start a guest past the agent, and the others install the hook themselves.
+                member { proxmox.install-hook = no }
 
                 """);
         }

@@ -82,6 +82,6 @@ internal sealed class SmallPcs(SiteMachines machines) : ProxmoxNodes(machines)
     {
         await RunAsync(host, $"pvesr create-local-job {IdOf(name)}-0 {SiteMachines.Hosts.Single(other => other != host)} --schedule '*/5'");
         await base.ProtectAsync(host, name);
-        await Machines.Console.RunAsync(host, $"vm set {name} max-data-loss=10m wait-for-host=3m");
+        await Machines.Console.RunAsync(host, $"vm set {name} max-data-loss=10m");
     }
 }

@@ -76,7 +76,6 @@ public abstract class InstalledSiteTests(ITestOutputHelper output) : IAsyncLifet
             cluster.timers.set-lifetime = 155s
             cluster.hosts { applejack.memory = 2G, rainbowdash.memory = 2G }
             cluster.vms.monitor { failover = yes, hosts = [applejack, rainbowdash] }
-            cluster.policies.power-on-after-fence = stay-off
             {{moreKeys}}
 
             """);

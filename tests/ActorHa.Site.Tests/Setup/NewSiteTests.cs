@@ -49,7 +49,7 @@ public sealed class NewSiteTests(ITestOutputHelper output) : InstalledSiteTests(
         var (guests, since) = (await GuestProcessesAsync(Host), (await Site.StatusAsync(Other))!.Index);
         await Terminal.ShellAsync(Host, "ip link set eth0 down; sleep 5; ip link set eth0 up");
         // A request would be recorded within this time.
-        await Task.Delay(Core.NewSiteSettings.SuspectAfter);
+        await Task.Delay(Core.SiteDefaults.SuspectAfter);
         await Site.AwaitReadyAsync(Say, Generous);
         Assert.Empty(await EntriesAsync(since, "FenceRequested"));
         Assert.Equal(guests, await GuestProcessesAsync(Host));

@@ -39,13 +39,14 @@ public sealed partial class SetupTests(ITestOutputHelper output) : IAsyncLifetim
     [SiteFact]
     public async Task Three_commands_make_a_cluster_that_recovers_from_a_power_pull()
     {
-        var said = await _console.RunAsync("applejack", $"{Init} --dashboard yes --witness-fences no");
+        var said = await _console.RunAsync("applejack", $"{Init} --dashboard yes");
         var tokens = Tokens(said);
         await _console.RefusedAsync("applejack", "protect --yes");
         await Task.WhenAll(_console.RunAsync("rainbowdash", $"join {tokens[0]}"), _console.RunAsync("witness", $"join {tokens[1]}"));
         await _site.AwaitAsync("doctor to find nothing", async () => (await _console.TryAsync("witness", "doctor")).Code == 0, Generous);
         await _console.ShellAsync("witness", "cd /etc/actorha; test ! -e tls/ca.key; test ! -e ims.password");
-        await File.AppendAllTextAsync(_paths.ClusterConf, "\ncluster.policies.witness-fences = no\n");
+        var quick = await File.ReadAllTextAsync(_paths.ClusterConf);
+        await File.WriteAllTextAsync(_paths.ClusterConf, quick.Replace("cluster.policies.witness-fences = yes", ""));
         Assert.Contains("actorha_observing 1", await MetricsOfWitnessAsync(DashboardPassword(said)));
 
         await ApplyLabVmsAsync();

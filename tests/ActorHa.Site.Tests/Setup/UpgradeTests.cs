@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ActorHa.Lab.Demo;
 using Xunit.Abstractions;
 
@@ -22,7 +23,9 @@ public sealed class UpgradeTests(MixedSite site, ITestOutputHelper output) : Sit
         await AllAnswerEachOtherAsync();
         await NobodyFencedAsync();
         var text = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
-        await Site.ConfigureAsync(text + "\ncluster.policies.starts-at-once = 3\n");
+        // A new member would read the text with the new defaults, which wait for the last upgrade.
+        var configurer = old.Split(' ')[^1];
+        await Site.ConfigureAsync(text + "\ncluster.policies.starts-at-once = 3\n", configurer);
         await AllReadAsync();
         await RecoveredAsync(await Lab.PowerOffAsync("applejack"));
         await FencedOnceAsync();
@@ -31,11 +34,39 @@ public sealed class UpgradeTests(MixedSite site, ITestOutputHelper output) : Sit
         await Lab.PowerOnAsync("applejack");
         await UntilAsync("all to be protected and running", Running.IsReadyAsync);
         await AllReadAsync();
-        await Site.ConfigureAsync(text);
+        await Site.ConfigureAsync(text, configurer);
         await EndAsync();
         await AllReadAsync();
         Assert.Single(await EventsAsync("witness"), e => e.Name == "HostFenced");
         // The journal may now hold entries that the last release cannot read.
+        await RenewAsync();
+    }
+
+    [TwoVersionFact]
+    public async Task A_site_gets_the_new_defaults_with_its_last_upgrade_and_its_guests_run_throughout()
+    {
+        var text = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
+        var tuning = new Regex(@"^cluster\.(timers|policies)\..*$", RegexOptions.Multiline);
+        await Site.ConfigureAsync(tuning.Replace(text, "") + "\ncluster.timers.agent-grace = 8s\n");
+        var guests = await VmProcessesAsync("applejack");
+        var before = (await Running.StatusAsync("witness"))!.ConfigNumber;
+
+        foreach (var member in Members)
+        {
+            Assert.Equal(before, (await Running.StatusAsync("witness"))!.ConfigNumber);
+            await BecomesAsync(member, isReleased: false);
+        }
+        await UntilAsync("the new defaults", async () => (await Running.StatusAsync("witness"))?.ConfigNumber > before);
+
+        var entry = Assert.Single(await HistoryAsync(), entry => entry.Because.StartsWith("the upgrade to", StringComparison.Ordinal));
+        Report(entry.Because);
+        string[] changes = ["suspect-after: 2s → 8s", "challenge: 400ms → 1s", "stay-off → restore", "witness-fences: yes → no"];
+        Assert.All(changes, change => Assert.Contains(change, entry.Because));
+        Assert.DoesNotContain("agent-grace", entry.Because);
+        await UntilAsync("all to be protected and running", Running.IsReadyAsync);
+        Assert.NotEmpty(guests);
+        Assert.Equal(guests, await VmProcessesAsync("applejack"));
+        await NobodyFencedAsync();
         await RenewAsync();
     }
 

@@ -29,11 +29,11 @@ public sealed class FailedLinkWatchdogUpgradeTests(OlderSurvivorWithCableSite si
             {{await File.ReadAllTextAsync(Site.Paths.ClusterConf)}}
             cluster.links.direct { {{Host}} = "{{lab.DirectAddress(Host)}}", {{Survivor}} = "{{lab.DirectAddress(Survivor)}}" }
             cluster.hosts.{{Host}}.watchdog.takeover-within = 127s
-            """);
+            """, Survivor);
         await Lab.AskAsync("cable", Host, "direct", "down");
         await Running.AwaitAsync("the longer times", HasLongerTimesAsync, TimeSpan.FromMinutes(5));
 
-        var longestLife = Core.WatchdogTiming.Wait(Core.NewSiteSettings.FeedForWithOneLink, TimeSpan.FromSeconds(10), staysOpen: true);
+        var longestLife = Core.WatchdogTiming.Wait(Core.SiteDefaults.FeedForWithOneLink, TimeSpan.FromSeconds(10), staysOpen: true);
         await CutOffAsync(longestLife);
 
         async Task<bool> HasLongerTimesAsync() =>
@@ -79,7 +79,8 @@ public class OlderSurvivorSite : TwoVersionSite
 
     protected override bool BeginsReleased(string member) => member == "rainbowdash";
 
-    protected override SiteDescription Describe(SiteDescription site) => base.Describe(site) with { DrilledWatchdogs = ["applejack"] };
+    protected override SiteDescription Describe(SiteDescription site) =>
+        base.Describe(site) with { DrilledWatchdogs = ["applejack"], Configurer = "rainbowdash" };
 }
 
 public sealed class OlderSurvivorWithCableSite : OlderSurvivorSite

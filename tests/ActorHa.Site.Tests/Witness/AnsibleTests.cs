@@ -34,7 +34,7 @@ public sealed class AnsibleTests(ITestOutputHelper output) : TutorialSiteTests(o
         Assert.All(["ah1-", Description.Chassis.Password, dashboardPassword], secret => Assert.DoesNotContain(secret, log));
         Assert.True(await Site.StatusAsync("witness") is { Quorate: true, Observing: true });
         var configuration = await Console.RunAsync("pve2", "config show");
-        Assert.All(["watchdog", "notify.mail", "challenge = 1s", "witness-fences = no"], key => Assert.Contains(key, configuration));
+        Assert.All(["watchdog", "notify.mail"], key => Assert.Contains(key, configuration));
         await Console.ShellAsync("pve2", "test -e /etc/actorha/disable-sleep; test -e /etc/actorha/dashboard.password");
         await ReportWitnessMemoryAsync();
 

@@ -289,6 +289,14 @@ public sealed partial class SimMember : ILetterBox
         var given = _world.Time.Now;
         Ask(command, answer =>
         {
+            // A real agent forwards these too, so the operator sees no refusal.
+            if (answer.Because.StartsWith("only hosts use the fence devices", StringComparison.Ordinal) && FencerFor(command) is { } fencer)
+            {
+                _world.Audit.Commands.Answered(this, command, given, answer);
+                fencer.Command(command);
+                return;
+            }
+
             Answers.Add(answer);
             if (!answer.Accepted) _world.Say(Name.Value, $"refused: {answer.Because}");
             _world.Audit.Commands.Answered(this, command, given, answer);
@@ -302,6 +310,12 @@ public sealed partial class SimMember : ILetterBox
     {
         _asked[++_tickets] = then;
         Tell(new CommandReceived(_tickets, command));
+    }
+
+    private SimMember? FencerFor(Command command)
+    {
+        var target = (command as PowerHost)?.Host ?? (command as DrillHost)?.Host;
+        return _world.Hosts.FirstOrDefault(host => host is { Machine.Runs: true, Mind.View.Quorate: true } && host.Name != target);
     }
 
     /// <summary>A message to the mind.</summary>

@@ -300,10 +300,12 @@ public sealed class Player
 
     private void Configure(Site.Builder b, ScenarioLine w)
     {
+        b.HasFileDefaults = true;
         b.Devices = _world.FenceLevels.ConvertAll(level => level.Kind);
         foreach (var setting in w.Rest)
         {
             if (setting.Split('=') is not [var key, var value]) throw new StoryException($"a setting is KEY=VALUE: {setting}");
+            b.Written.Add(key == "power-on" ? "power-on-after-fence" : key);
             switch (key)
             {
                 case "max-fences": b.Policies = b.Policies with { MaxFences = (int)w.Number(value) }; break;
@@ -320,7 +322,8 @@ public sealed class Player
                     break;
                 case "stays-open": foreach (var host in _world.Hosts) host.Watchdog.StaysOpen = value == "yes"; break;
                 case "second-link": b.OnSecondLink.AddRange(value.Split(',').Select(name => new MemberName(name))); break;
-                case "settings" when value == "init": b.IsNewSite = true; break;
+                case "settings" when value == "quick": b.HasFileDefaults = false; break;
+                case "witness-fences": b.Policies = b.Policies with { WitnessFences = value == "yes" }; break;
                 case "observe-first": b.ObserveFirst = value == "yes"; break;
                 case "two-proofs": b.Policies = b.Policies with { RequireTwoProofs = value == "yes" }; break;
                 case "host-memory" when value.Split(':') is [var host, var size]:

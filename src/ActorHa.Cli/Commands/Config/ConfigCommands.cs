@@ -133,6 +133,9 @@ internal static class ConfigCommands
             : $"{new ConfigVersionHeader(config.Number, config.Sha256)}");
         var isWhole = config.Text.Length == 0 || config.Text.EndsWith('\n');
         await call.Terminal.Out.WriteAsync(call.Terminal.Page(isWhole ? config.Text : config.Text + "\n"));
+        // A file gets only the text, because these comments would be stored with it and grow stale.
+        if (call.Terminal.OutputIsTerminal)
+            foreach (var line in DerivedValues.Of(config.Text)) await call.Terminal.Out.WriteLineAsync(line);
         return ExitCodes.Ok;
     }
 

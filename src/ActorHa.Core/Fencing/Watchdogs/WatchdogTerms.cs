@@ -9,8 +9,8 @@ internal static class WatchdogTerms
     /// <summary>The arming that this host would record now. Its timer must be open.</summary>
     public static WatchdogArmed Of(ClusterState s, View v, WatchdogConfig config)
     {
-        var hasLongerTimes = NeedsLongerTimes(s, v, config) && NewSiteSettings.AllowsOneLink(config);
-        var feedFor = hasLongerTimes ? NewSiteSettings.FeedForWithOneLink : config.FeedTime(s.Config.Timers);
+        var hasLongerTimes = NeedsLongerTimes(s, v, config) && SiteDefaults.AllowsOneLink(config);
+        var feedFor = hasLongerTimes ? SiteDefaults.FeedForWithOneLink : config.FeedTime(s.Config.Timers);
         var joined = s.Derived.Others(v.Self).Where(other => other.State.Joined > Incarnation.None);
         return new(v.Self, s.Host(v.Self).Joined, v.Watchdog.Timeout, feedFor, v.Watchdog.Detail)
         {
@@ -23,7 +23,7 @@ internal static class WatchdogTerms
     public static string? WhyNoneFitTheLinks(ClusterState s, View v)
     {
         if (s.Config.Hosts.GetValueOrDefault(v.Self)?.Watchdog is not { } config) return null;
-        if (!NeedsLongerTimes(s, v, config) || NewSiteSettings.AllowsOneLink(config)) return null;
+        if (!NeedsLongerTimes(s, v, config) || SiteDefaults.AllowsOneLink(config)) return null;
         return "its second link has failed, and takeover-within does not allow the times of one link";
     }
 
@@ -45,9 +45,9 @@ internal static class WatchdogTerms
     {
         if (DrilledWatchdog(s, v) is not { } config || !ReliesOnSecondLink(s, config)) return null;
         if (!SecondLinks.AreLostWithout(s.Config, v, static path => !path.IsHeard)) return null;
-        if (!NewSiteSettings.AllowsOneLink(config)) return CostOfDisarming(v);
+        if (!SiteDefaults.AllowsOneLink(config)) return CostOfDisarming(v);
 
-        var failover = WatchdogProtection.FailoverTime(s, v.Self, NewSiteSettings.FeedForWithOneLink);
+        var failover = WatchdogProtection.FailoverTime(s, v.Self, SiteDefaults.FeedForWithOneLink);
         return $"without it, a failover by the watchdog of {v.Self} takes {failover.TotalSeconds:0} s";
     }
 
@@ -63,7 +63,7 @@ internal static class WatchdogTerms
 
     /// <summary>Whether the configured <c>feed-for</c> would not outlast a restart of the switch.</summary>
     private static bool ReliesOnSecondLink(ClusterState s, WatchdogConfig config) =>
-        config.FeedTime(s.Config.Timers) < NewSiteSettings.FeedForWithOneLink;
+        config.FeedTime(s.Config.Timers) < SiteDefaults.FeedForWithOneLink;
 
     private static bool NeedsLongerTimes(ClusterState s, View v, WatchdogConfig config) =>
         ReliesOnSecondLink(s, config) && SecondLinks.HaveFailed(s.Config, v);

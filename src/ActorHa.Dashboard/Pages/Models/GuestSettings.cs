@@ -22,7 +22,7 @@ internal static class GuestSettings
             ("prefer-with", List(vm.PreferWith)),
             ("prefer-apart-from", List(vm.PreferApartFrom)),
             ("max-restarts", $"{vm.MaxRestarts}"),
-            ("stop-grace", Spans.Of(vm.StopGrace)),
+            ("stop-grace", vm.StopGraceIsTold ? "as its hypervisor says" : Spans.Of(vm.StopGrace)),
             ("max-data-loss", vm.MaxDataLoss is { } loss ? Spans.Of(loss) : ""),
             ("health", vm.Health is { } health ? List(health.Probes.Keys.DefaultIfEmpty("no probes")) : "not checked"),
             ("disks", List(disks)),

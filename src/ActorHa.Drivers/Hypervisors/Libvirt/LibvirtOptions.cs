@@ -72,6 +72,9 @@ public sealed record LibvirtOptions
     /// <summary>The settings of libvirt's QEMU driver.</summary>
     internal string QemuConfig { get; init; } = "/etc/libvirt/qemu.conf";
 
+    /// <summary>The settings of <c>libvirt-guests</c>.</summary>
+    internal string GuestsSettings { get; init; } = "/etc/default/libvirt-guests";
+
     /// <summary>Where a user's own daemon keeps what it needs at run time.</summary>
     private static string UserDirectory => Environment.GetEnvironmentVariable("XDG_RUNTIME_DIR") ?? XdgDirectory("CACHE");
 

@@ -93,6 +93,7 @@ internal sealed class DomainDefinitionManager(
         follower.SyncRecords(connection);
         var defined = connection.Defined();
         var descriptions = new List<VmDescription>();
+        var shutdownTime = LibvirtShutdownTime.Read(options.GuestsSettings);
         foreach (var (vm, definition) in Vms)
         {
             if (namesakes.Exists(vm))
@@ -104,7 +105,7 @@ internal sealed class DomainDefinitionManager(
             var ofDefinition = Look(connection, vm, definition, ids.DefinedAs(vm, defined));
             string[] troubles = [ofDefinition, WhyNoStart(connection, vm, definition), follower.TroubleOf(vm)];
             var trouble = string.Join("; ", troubles.Where(one => one.Length > 0));
-            descriptions.Add(Describe(vm, trouble) with { Origin = OriginOf(vm), Edit = _keeper.TakeEdit(vm) });
+            descriptions.Add(Describe(vm, trouble) with { Origin = OriginOf(vm), Edit = _keeper.TakeEdit(vm), ShutdownTime = shutdownTime });
         }
 
         foreach (var vm in Taken)

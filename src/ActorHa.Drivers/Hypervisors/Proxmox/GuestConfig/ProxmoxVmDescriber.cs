@@ -1,3 +1,4 @@
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
 
@@ -130,6 +131,7 @@ internal sealed class ProxmoxVmDescriber
         {
             Identity = isCurrent && !isChanged ? _numbers.IdentityOf(id, file) : null,
             Alias = name.Equals(vm.Value, StringComparison.OrdinalIgnoreCase) ? null : PlainText.Short(name),
+            ShutdownTime = ProxmoxShutdownTime.Of(file.Value("startup")),
             Undone = _onboot.Undone.Of(vm),
             Disks = ProxmoxDisks.Exclusive(file),
             SharedDisks = ProxmoxDisks.MarkedShared(file),
