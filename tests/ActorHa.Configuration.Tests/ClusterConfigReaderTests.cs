@@ -78,7 +78,7 @@ public sealed class ClusterConfigReaderTests
     [Theory]
     [InlineData("beat = 200ms", "beat = 200ms, look-after = 350ms, expected 3 × beat <= look-after")]
     [InlineData("look-after = 2s, suspect-after = 2s", "look-after = 2s, suspect-after = 2s, expected look-after < suspect-after")]
-    [InlineData("challenge = 1900ms, cluster.timers.suspect-after = 2s", "challenge = 1900ms, suspect-after = 2s, look-after = 350ms, expected challenge < suspect-after - look-after")]
+    [InlineData("challenge = 1900ms, suspect-after = 2s", "challenge = 1900ms, suspect-after = 2s, look-after = 350ms, expected challenge < suspect-after - look-after")]
     [InlineData("mind-timeout = 11s", "mind-timeout = 11s, suspect-after = 10s, expected mind-timeout <= suspect-after")]
     [InlineData("mind-timeout = 400ms", "mind-timeout = 400ms, beat = 100ms, expected mind-timeout >= 5 × beat")]
     [InlineData("pulse = 4s", "pulse = 4s, quorum-timeout = 6s, expected 2 × pulse <= quorum-timeout")]

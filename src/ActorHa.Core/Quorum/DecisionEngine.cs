@@ -150,7 +150,7 @@ public sealed class DecisionEngine
 
     private void Dispatch(QuorumMessage message)
     {
-        Action handle = message switch
+        Action? handle = message switch
         {
             PeerVerdictReported report => () => OnPeerVerdict(report),
             WatchdogReported report => () => _watchdog.OnReport(report.Report),
@@ -165,11 +165,11 @@ public sealed class DecisionEngine
             AppendSettled outcome => () => _appender.OnSettled(outcome),
             LocalReport report => () => View = _localReports.Apply(report, _journal.State, View, _context.Now),
             // It counts only once the time and the quorum are up to date.
-            OtherAuthoritySeen => static () => { },
+            OtherAuthoritySeen => null,
             // These only make the rules run.
-            DecisionTick or ReportsStored => static () => { },
+            DecisionTick or ReportsStored => null,
         };
-        handle();
+        handle?.Invoke();
     }
 
     private void OnPeerVerdict(PeerVerdictReported report)

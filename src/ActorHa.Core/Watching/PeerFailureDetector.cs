@@ -70,7 +70,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     /// <summary>Processes a message.</summary>
     public DetectorResult Receive(DetectorMessage message, Instant now)
     {
-        Action handle = message switch
+        Action? handle = message switch
         {
             BeatHeard beat => () => OnHeartbeat(beat),
             PeerSighted sighting => () => _signs.TryAdd(sighting.Boot, sighting.Sequence, sighting.At, _isHost),
@@ -78,9 +78,9 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
             ProbeAnswered probe => () => OnProbeEnded(probe),
             BootKnown known => () => OnBootKnown(known, now),
             // These bring no evidence, and only make queries due.
-            DetectorTick or PowerChangeHinted => static () => { },
+            DetectorTick or PowerChangeHinted => null,
         };
-        handle();
+        handle?.Invoke();
 
         var queries = DueQueries(now);
         if (message is PowerChangeHinted) queries |= _queries.ForHint(now, _isHost);

@@ -13,9 +13,9 @@ public sealed class WatchdogAloneTests
 {
     private const string Config = """
         cluster {
-          name = pony, witnesses = [ w ]
-          hosts.a { memory = 8G, fencing = [], watchdog.timeout = 10s }
-          hosts.b { memory = 8G, fencing = [], watchdog.timeout = 10s }
+          name = pony, witnesses = [ w ], timers.suspect-after = 2s
+          hosts.a { memory = 8G, fencing = [], watchdog { timeout = 10s, feed-for = 6s } }
+          hosts.b { memory = 8G, fencing = [], watchdog { timeout = 10s, feed-for = 6s } }
           vms.mail { memory = 1G, definition = [ "-drive", "file=/srv/mail.img" ] }
         }
         """;

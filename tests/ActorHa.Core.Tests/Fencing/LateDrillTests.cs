@@ -10,10 +10,10 @@ namespace ActorHa.Core.Tests;
 public sealed class LateDrillTests
 {
     [Theory]
-    [InlineData("shows-off-after", 6, "set device-patience to 8s and takeover-after to 9s")]
-    [InlineData("shows-off-after", 8, "set device-patience to 11s and takeover-after to 12s")]
-    [InlineData("shows-off-after", 15, "set device-patience to 20s and takeover-after to 21s")]
-    [InlineData("latency", 30, "set device-patience to 38s and takeover-after to 39s")]
+    [InlineData("shows-off-after", 6, "set device-patience to 8s and takeover-after to 10s")]
+    [InlineData("shows-off-after", 8, "set device-patience to 11s and takeover-after to 13s")]
+    [InlineData("shows-off-after", 15, "set device-patience to 19s and takeover-after to 21s")]
+    [InlineData("latency", 30, "set device-patience to 38s and takeover-after to 40s")]
     public void A_drill_reports_the_delay_since_its_first_command(string fault, int seconds, string advice)
     {
         var ended = Drill($"chassis {fault} {seconds}");

@@ -190,6 +190,7 @@ internal sealed record HeadlineState(string Name, Action<SimulatedOutage> Play, 
     {
         site.World.Corosync.IsQDeviceDead = true;
         site[First].PowerOff(fence: false);
+        site.Views.ProxmoxQuorum[Second] = ProxmoxQuorumText.Lowered;
         site.Run(60);
     }
 

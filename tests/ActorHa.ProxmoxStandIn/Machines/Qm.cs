@@ -71,7 +71,7 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
                 foreach (var line in Configuration.Read(node, id, code: 2).Current) Console.WriteLine(line);
                 return 0;
             case "set":
-                options.MustBe(node, command, "--name", "--onboot", "--tags", "--hookscript", "--delete");
+                options.MustBe(node, command, "--name", "--onboot", "--startup", "--tags", "--hookscript", "--delete");
                 if (options["--delete"] is not (null or "vmstate" or "tags" or "hookscript")) throw Unknown(words);
                 if (options["--hookscript"] is { } script && !File.Exists(Path.Combine(node.Snippets, Path.GetFileName(script))))
                     throw new PveException($"hookscript: script '{script}' does not exist");
@@ -109,6 +109,7 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
         if (options["--delete"] == "tags" || options["--tags"] is not null) configuration.Set("tags", options["--tags"]);
         if (options["--name"] is { } name) configuration.Set("name", name);
         if (options["--onboot"] is { } onboot) configuration.Set("onboot", onboot);
+        if (options["--startup"] is { } startup) configuration.Set("startup", startup);
         if (options["--delete"] == "hookscript") configuration.Set("hookscript", null);
         if (options["--hookscript"] is { } script) configuration.Set("hookscript", script);
     }

@@ -8,7 +8,7 @@ public sealed partial class SimMember
     private void Perform(QuorumEffect effect)
     {
         if (Gate is { } gate && !gate(effect)) { _world.Say(Name.Value, "its agent dies"); CrashAgent(TimeSpan.FromMilliseconds(500)); return; }
-        Action execute = effect switch
+        Action? execute = effect switch
         {
             ReadTail r => () => Journal.Read(this, r.After),
             ReadCheckpoint r => () => Journal.Read(this, r),
@@ -24,9 +24,9 @@ public sealed partial class SimMember
             HoldWatchdog h => () => Watchdog.Obey(h.Order),
             RefusalsChanged r => () => _world.Refused(Name, r.Refusals),
             AnswerCommand a => () => Answer(a),
-            EntryLearned => static () => { },
+            EntryLearned => null,
         };
-        execute();
+        execute?.Invoke();
     }
 
     private void Append(SendAppend append)

@@ -90,7 +90,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
 
     private void Dispatch(VmMessage message, Instant now)
     {
-        Action handle = message switch
+        Action? handle = message switch
         {
             VmOrdered ordered => () => OnOrdered(ordered.Order, now),
             VmScanned scan => () => OnScanned(scan, now),
@@ -102,9 +102,9 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
             VmReplicated step => () => OnReplicationStep(step),
             VmPoll => () => OnPoll(),
             // It only lets time pass.
-            VmTick => static () => { },
+            VmTick => null,
         };
-        handle();
+        handle?.Invoke();
     }
 
     private void OnOrdered(VmOrder order, Instant now)
