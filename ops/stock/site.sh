@@ -94,9 +94,9 @@ install_guest() {
   await_guest "$2" "$1"
 }
 
-# add_guest HOST NAME: without an operating system, it ignores its power button.
+# add_guest HOST NAME: without an operating system, it ignores its power button, so every stop kills it at once.
 add_guest() {
-  on "$1" "actorha vm add $2 --yes; actorha vm set $2 stop-grace=2s"
+  on "$1" "actorha vm add $2 --yes; actorha vm set $2 stop-grace=0s"
   await_protection "$2"
 }
 

@@ -106,7 +106,7 @@ public enum AlarmKind
     [Severity(AlarmSeverity.Urgent)]
     VmDisks,
 
-    /// <summary>A VM was killed, and is still there.</summary>
+    /// <summary>A VM was stopped or killed, and is still there.</summary>
     VmDoesNotEnd,
 
     /// <summary>A VM failed on each host that may run it.</summary>

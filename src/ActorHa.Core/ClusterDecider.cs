@@ -132,6 +132,7 @@ public static class ClusterDecider
         (LinkRules.Warn, Modes.All),
         (WaitingVms.Warn, Modes.Normal | Modes.Maintenance),
         (VmRules.WarnOfStuck, Modes.Normal | Modes.Stopped),
+        (PlannedStops.Warn, Modes.Normal | Modes.Maintenance),
         (FailureWarnings.Warn, Modes.Protected),
         (AffinityWarnings.Warn, Modes.Protected),
         (DiskRules.Warn, Modes.Protected),

@@ -8,7 +8,7 @@ public closed record Command(string Operator);
 /// <summary>Starts a VM, or stops it for good.</summary>
 public sealed record WantVm(VmName Vm, bool Running, string Operator) : Command(Operator)
 {
-    /// <summary>A stop does not wait for the open operation, such as a backup.</summary>
+    /// <summary>A stop does not wait for the open operation, such as a backup, and kills a guest that does not shut down.</summary>
     public bool Force { get; init; }
 }
 
@@ -18,7 +18,7 @@ public sealed record MoveVm(VmName Vm, MemberName? Target, string Operator) : Co
     /// <summary>Live or offline.</summary>
     public MoveMode Mode { get; init; }
 
-    /// <summary>It does not wait for the open operation, such as a backup.</summary>
+    /// <summary>It does not wait for the open operation, such as a backup, and kills a guest that does not shut down.</summary>
     public bool Force { get; init; }
 }
 
@@ -157,7 +157,11 @@ public static class CommandDecider
 
     private static Decision Want(ClusterState s, WantVm c)
     {
-        if (!s.Config.Vms.ContainsKey(c.Vm)) return Decision.Refused($"there is no VM {c.Vm}");
+        var isForcedStop = c is { Force: true, Running: false };
+        Event[] kills = isForcedStop ? [.. PlannedStops.Force(s, [c.Vm])] : [];
+        var isConfigured = s.Config.Vms.ContainsKey(c.Vm);
+        // The guest of a removed VM may not have shut down.
+        if (!isConfigured && kills.Length == 0) return Decision.Refused($"there is no VM {c.Vm}");
         if (s.Maintenance is { } m) return Decision.Refused(m.Refusal);
         var state = s.Vm(c.Vm);
         var isDown = s.PhaseOf(c.Vm) is VmPhase.Waiting or VmPhase.Stopped or VmPhase.Assigned;
@@ -172,13 +176,12 @@ public static class CommandDecider
                 $"{c.Operator} starts {c.Vm} on the disks of its definition, although {state.Unsettled}",
                 new VmWanted(c.Vm, true, c.Operator), new VmDisksUnsettled(c.Vm, null));
         var isDone = state.Wanted == c.Running && (!c.Running || s.IsOwned(c.Vm) && state.GaveUpOn.IsEmpty && state.Failures == 0);
-        Event[] forced = c is { Force: true, Running: false } ? [.. OperationRecords.Override(s, [c.Vm], c.Operator)] : [];
-        if (forced.Length > 0)
-            return Decision.Record(
-                "vm stop",
-                $"{c.Operator} wants {c.Vm} stopped without waiting for {s.OperationOf(c.Vm)}",
-                [new VmWanted(c.Vm, false, c.Operator), .. forced]);
-        if (isDone && !state.StartedByHand)
+        Event[] overrides = isForcedStop ? [.. OperationRecords.Override(s, [c.Vm], c.Operator)] : [];
+        Event[] stopped = isConfigured ? [new VmWanted(c.Vm, false, c.Operator)] : [];
+        var how = overrides.Length > 0 ? $" without waiting for {s.OperationOf(c.Vm)}" : ", and killed if it does not shut down";
+        if (overrides.Length + kills.Length > 0)
+            return Decision.Record("vm stop", $"{c.Operator} wants {c.Vm} stopped{how}", [.. stopped, .. overrides, .. kills]);
+        if (isDone && !state.StartedByHand && TimedOutStop.Of(state) is null)
             return Decision.Already($"{c.Vm} is {(c.Running ? "set to run" : "stopped by an operator")} already");
         return Decision.Record(c.Running ? "vm start" : "vm stop", $"{c.Operator} wants {c.Vm} {(c.Running ? "running" : "stopped")}", new VmWanted(c.Vm, c.Running, c.Operator));
     }

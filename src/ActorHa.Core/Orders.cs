@@ -77,7 +77,7 @@ public sealed record Orders(
     {
         var watch = VmOrder.Watch(state.Epoch);
         var stopping = state.Stop is { } stop && s.Owns(v.Self, vm) && Mine(v, stop.Run, stop.Index)
-            ? new VmOrder(VmMode.Stop, state.Epoch, stop.Index, "", s.StopGraceOf(vm))
+            ? new VmOrder(VmMode.Stop, state.Epoch, stop.Index, "", s.StopGraceOf(vm)) { MayKill = PlannedStops.MayKill(s, vm) }
             : null;
         // The only stop that is recorded in maintenance drains a VM that has ended, on a host that is being shut down.
         if (s.Maintenance is { } maintenance) return s.Host(v.Self).Leaving && stopping?.Index > maintenance.Index ? stopping : watch;

@@ -26,6 +26,12 @@ public interface IHypervisor : IAsyncDisposable
     Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel);
 
     /// <summary>
+    /// As <see cref="StopAsync"/>, but it never kills. A guest that has not shut down within <paramref name="grace"/> is answered with
+    /// <see cref="StopAnswer.LeftRunning"/>, and its later end is reported like any other.
+    /// </summary>
+    Task<StopAnswer> ShutDownAsync(VmName vm, TimeSpan grace, CancellationToken cancel);
+
+    /// <summary>
     /// Names what this host lacks to start a VM, such as a disk, and changes nothing; empty if nothing is found. It is called every few
     /// seconds for VMs that failed here, and twice a minute for VMs that might fail over to this host.
     /// </summary>
@@ -157,6 +163,9 @@ public sealed record StopAnswer(VmName Vm, bool Drained, string Detail)
 
     /// <summary>The guest was given time to shut down, did not, and was killed.</summary>
     public bool WasKilled { get; init; }
+
+    /// <summary>The process whose guest did not shut down, and may not be killed; null = none.</summary>
+    public VmLeftRunning? LeftRunning { get; init; }
 }
 
 /// <summary>An event of a VM process or its guest.</summary>

@@ -134,5 +134,7 @@ internal sealed class CrashingHypervisor(IHypervisor inner, CrashInjector wish) 
 
     public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => inner.StopAsync(vm, grace, cancel);
 
+    public Task<StopAnswer> ShutDownAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => inner.ShutDownAsync(vm, grace, cancel);
+
     public ValueTask DisposeAsync() => inner.DisposeAsync();
 }

@@ -129,7 +129,10 @@ public sealed class VmSupervisorActor(
 
     private async Task<VmMessage> StopAsync(StopVm stop)
     {
-        var answer = await hypervisor.StopAsync(vm, stop.Grace, CancellationToken.None);
+        var answer = stop.MayKill
+            ? await hypervisor.StopAsync(vm, stop.Grace, CancellationToken.None)
+            : await hypervisor.ShutDownAsync(vm, stop.Grace, CancellationToken.None);
+        if (answer.LeftRunning is { } left) return left;
         return new VmStopped(answer.Drained, answer.Detail)
         {
             MayHaveMoved = answer.MayHaveMoved,

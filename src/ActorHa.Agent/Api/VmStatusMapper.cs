@@ -89,6 +89,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
 
     private static string Activity(VmState vm, VmOperation? operation, MoveDto? move)
     {
+        if (operation is null && !vm.Wanted && TimedOutStop.Of(vm) is not null) return "its stop failed: its guest did not shut down";
         if (operation is null) return vm is { FailedMove: { } failed, Active: true } ? $"its last move failed: {failed.Reason}" : "";
         if (move?.Percent is { } percent) return $"{operation}: {percent} % copied";
         return move is { IsMigrating: false } ? $"{operation} is running, and its move to {move.Target} waits" : $"{operation} is running";

@@ -76,6 +76,10 @@ public sealed class GatedHypervisor
         _gate.IsOpen ? _inner.StopAsync(vm, grace, cancel) : Task.FromResult(new StopAnswer(vm, false, ActionGate.Refusal));
 
     /// <inheritdoc/>
+    public Task<StopAnswer> ShutDownAsync(VmName vm, TimeSpan grace, CancellationToken cancel) =>
+        _gate.IsOpen ? _inner.ShutDownAsync(vm, grace, cancel) : Task.FromResult(new StopAnswer(vm, false, ActionGate.Refusal));
+
+    /// <inheritdoc/>
     public Task<MigrationAnswer> MigrateAsync(VmName vm, MigrationOrder order) => _gate.IsOpen && _migrations is not null
         ? _migrations.MigrateAsync(vm, order)
         : Task.FromResult(new MigrationAnswer(MigrationOutcome.Failed, ActionGate.Refusal));

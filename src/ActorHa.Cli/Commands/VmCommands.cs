@@ -31,7 +31,8 @@ internal static class VmCommands
         return group;
     }
     /// <summary>The option of all commands that would wait for a task of the hypervisor.</summary>
-    public static Option<bool> Force() => new("--force") { Description = "Do not wait for a backup or another task; it will fail" };
+    public static Option<bool> Force() =>
+        new("--force") { Description = "Kill a guest that outlasts its stop-grace; do not wait for a backup, which will fail" };
 
     /// <summary>Without a terminal it only warns of a VM that may run outside the cluster, so that existing scripts keep working.</summary>
     private static async Task<int> StartAsync(CommandContext call, string vm, bool yes)

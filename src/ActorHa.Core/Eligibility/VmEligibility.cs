@@ -10,6 +10,9 @@ internal static class VmEligibility
     /// <summary>ActorHa tries a live move that has failed again after this.</summary>
     private static readonly TimeSpan RetryMoveAfter = TimeSpan.FromMinutes(1);
 
+    /// <summary>A guest that has not shut down may still be doing so, and is asked again only after this.</summary>
+    private static readonly TimeSpan RetryStopAfter = TimeSpan.FromHours(1);
+
     /// <summary>The message for this obstacle; null if it does not apply.</summary>
     public static string? Check(ObstacleKind kind, in Question q)
     {
@@ -58,6 +61,8 @@ internal static class VmEligibility
             FailedTooOften when s.HasFailedTooOften(vm) && s.MayMove(vm) => q.Say("failed too often here"),
             GaveUpThere when state.GaveUpOn.Contains(host) => q.Say("failed too often there"),
             Backoff => WhyBackoff(s.Config.Timers, v!.Now, state, q.Own.Seen),
+            MoveJustFailed when state.FailedMove is { } failed && TimedOutStop.Of(state)?.Index == failed.Index =>
+                v!.SinceLearned(failed.Index) < RetryStopAfter ? failed.Reason : null,
             MoveJustFailed when state.FailedMove is { } failed && v!.SinceLearned(failed.Index) < RetryMoveAfter =>
                 $"its move is tried again within a minute, or run actorha vm move --offline {vm}: {failed.Reason}",
             MoveOrdered when state.MoveTo is { } target && !s.Owns(target, vm) =>

@@ -19,7 +19,7 @@ public enum MoveMode
 /// <param name="Operator">Who ordered it.</param>
 public sealed record MovePlan(long Index, MoveMode Mode, string Operator)
 {
-    /// <summary>It waits for no task of the hypervisor, not even for one that is recorded later.</summary>
+    /// <summary>It waits for no task of the hypervisor, not even for a later one, and kills a guest that does not shut down.</summary>
     public bool IsForced { get; init; }
 
     /// <summary>Why it cannot be live. The guest runs on until the target has said that it could boot it. Null = it may be live.</summary>

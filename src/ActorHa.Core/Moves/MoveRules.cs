@@ -16,7 +16,7 @@ internal static class MoveRules
     public static Event[] Order(ClusterState s, VmName vm, MemberName target, MoveMode mode, string person, bool isForced = false)
     {
         var ordered = new VmMoveOrdered(vm, target, person);
-        var needsPlan = mode != MoveMode.Offline || s.Config.Vms[vm].HasOtherStarters || s.Vm(vm).Unsettled is not null;
+        var needsPlan = isForced || mode != MoveMode.Offline || s.Config.Vms[vm].HasOtherStarters || s.Vm(vm).Unsettled is not null;
         var planned = new VmMovePlanned(vm, mode, person) { IsForced = isForced };
         return needsPlan ? [ordered, planned] : [ordered];
     }
@@ -44,6 +44,9 @@ internal static class MoveRules
             if (m.Phase >= MigrationPhase.Sent) return Decision.Refused($"it is too late: {c.Vm} has already been copied to {m.Target}");
             return Decision.Record("vm move cancel", because, new VmMigrationFailed(c.Vm, reason, IsImpossible: false));
         }
+        // The operator's wish that it runs ends what is left of a move whose guest has not shut down.
+        if (state is { MoveTo: null, Wanted: true } && TimedOutStop.Of(state) is { Target: not null })
+            return Decision.Record("vm move cancel", because, new VmMoveFailed(c.Vm, reason), new VmWanted(c.Vm, true, c.Operator));
         if (state.MoveTo is null) return Decision.Already($"{c.Vm} is not being moved");
         if (s.PhaseOf(c.Vm) != VmPhase.Active) return Decision.Refused($"it is too late: {c.Vm} has already been shut down for its move");
         return Decision.Record("vm move cancel", because, new VmMoveFailed(c.Vm, reason));

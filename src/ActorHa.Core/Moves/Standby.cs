@@ -3,7 +3,7 @@ namespace ActorHa.Core;
 /// <summary>Begins or ends a host's standby.</summary>
 public sealed record SetStandby(MemberName Host, bool On, string Operator) : Command(Operator)
 {
-    /// <summary>Its VMs do not wait for the operations that are open on them, such as a backup.</summary>
+    /// <summary>Its VMs do not wait for the operations that are open on them, and a guest that does not shut down is killed.</summary>
     public bool Force { get; init; }
 
     /// <summary>See <see cref="HostState.IsStandbyLive"/>.</summary>
@@ -24,7 +24,12 @@ public sealed record StandbyBegan(MemberName Host, string Operator) : Event
 public sealed record StandbyEnded(MemberName Host, string Operator) : Event
 {
     /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) => s.With(Host, h => h with { Standby = null });
+    public override ClusterState Apply(ClusterState s, long index)
+    {
+        foreach (var (vm, state) in s.Vms)
+            if (state is { IsStopForced: true, Wanted: true } && s.Owns(Host, vm)) s = s.With(vm, v => v with { IsStopForced = false });
+        return s.With(Host, h => h with { Standby = null });
+    }
 }
 
 /// <summary>See <see cref="HostState.IsStandbyLive"/>. Moves that have failed before are tried again at once.</summary>
@@ -48,7 +53,8 @@ internal static class StandbyRules
     {
         if (!s.Config.Hosts.ContainsKey(c.Host)) return Decision.Refused($"there is no host {c.Host}");
         var set = s.Host(c.Host).Standby;
-        Event[] forced = c.Force ? [.. OperationRecords.Override(s, s.Vms.Keys.Where(vm => s.Owns(c.Host, vm)), c.Operator)] : [];
+        var owned = s.Vms.Keys.Where(vm => s.Owns(c.Host, vm)).ToList();
+        Event[] forced = c.Force ? [.. OperationRecords.Override(s, owned, c.Operator), .. PlannedStops.Force(s, owned)] : [];
         var vms = s.Config.Vms.Keys.Where(vm => s.Owns(c.Host, vm)).ToList();
         var isLive = c.IsLive && vms.Count > 0;
         Event[] mode = isLive == s.Host(c.Host).IsStandbyLive ? [] : [new StandbyModeSet(c.Host, isLive)];
@@ -57,7 +63,7 @@ internal static class StandbyRules
             (true, not null) when !c.IsLive && mode.Length > 0 =>
                 Decision.Record("standby on", $"{c.Operator} lets VMs restart that cannot leave {c.Host} live", [.. mode, .. forced]),
             (true, not null) when forced.Length > 0 =>
-                Decision.Record("standby on", $"{c.Operator} has {c.Host} emptied without waiting for its hypervisor's tasks", forced),
+                Decision.Record("standby on", $"{c.Operator} has {c.Host} emptied without waiting for tasks or slow guests", forced),
             (true, not null) => Decision.Already($"{c.Host} is in standby already, set by {set}"),
             (false, null) => Decision.Already($"{c.Host} is not in standby"),
             (true, _) =>

@@ -106,6 +106,7 @@ internal static class OperationRules
     {
         var (vm, state, seen, _) = own;
         if (seen.Condition != VmCondition.GuestShutdown || seen.MayHaveMoved) return null;
+        if (TimedOutStop.Of(state) is { } stop) return PlannedStops.FinishLate(s, v, own, stop);
         var what = $"the guest of {vm} has powered itself off on {v.Self}";
         if (config.OnGuestShutdown == GuestShutdownPolicy.Restart || s.IsGoingDown(v.Self))
             return Decision.Record("exit", what, new VmExited(vm, state.Epoch, ByGuest: true));

@@ -26,6 +26,8 @@ internal static class ProcessRules
     private static Decision? ObserveRunning(ClusterState s, View v, in SeenVm own)
     {
         var (vm, state, seen, _) = own;
+        if (PlannedStops.TimeOut(s, v, own) is { } timedOut) return timedOut;
+
         var mayBeAdopted = state.Stop is null && s.Maintenance is null;
         if (mayBeAdopted && OperationRules.IsToAdopt(s, own)) return null;
 

@@ -7,8 +7,10 @@ internal static class StopReasons
     public static string? WhyLeave(ClusterState s, View v, in SeenVm own)
     {
         var (vm, state, seen, _) = own;
-        if (own.Config is not { } config) return "it is no longer configured";
-        if (!state.Wanted && state is not { StartedByHand: true, Active: true }) return "an operator stopped it";
+        // A stop that has failed is not repeated, unless the guest has to end now.
+        var hasTimedOut = TimedOutStop.Of(state) is not null && !s.IsGoingDown(v.Self);
+        if (own.Config is not { } config) return hasTimedOut ? null : "it is no longer configured";
+        if (!state.Wanted && !hasTimedOut && state is not { StartedByHand: true, Active: true }) return "an operator stopped it";
         if (s.IsStopped) return ClusterStop.Reason;
         if (state.Health?.Restart is { } restart && restart.IsDue(state, seen)) return restart.Reason;
         if (state.MoveTo is { } target && target != v.Self && !state.IsMovingLive) return $"it moves to {target}";

@@ -10,7 +10,7 @@ namespace ActorHa.Core;
 /// <param name="Hosts">Hosts it may run on, preferred first; empty = all, in name order.</param>
 /// <param name="MaxRestarts">Restarts on the same host before it is tried once elsewhere.</param>
 /// <param name="SteadyAfter">Running this long without failing clears the count of restarts.</param>
-/// <param name="StopGrace">Time for the guest's own shutdown before its process is killed.</param>
+/// <param name="StopGrace">Time for the guest's own shutdown. Planned work then fails, and any other stop kills it.</param>
 /// <param name="Driver"><c>qemu</c>, <c>libvirt</c>, <c>proxmox</c>, <c>proxmox-lxc</c>.</param>
 /// <param name="Definition">The driver's own text. QEMU: a JSON array of arguments with the place holders
 /// <c>{vm}</c>, <c>{host}</c>, <c>{epoch}</c>; libvirt: a domain's XML; Proxmox VE: the VM's number.</param>

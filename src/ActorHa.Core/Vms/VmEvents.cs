@@ -24,6 +24,7 @@ public sealed record VmAssigned(VmName Vm, MemberName Host, Incarnation Incarnat
             Operation = null,
             Move = null,
             FailedMove = null,
+            IsStopForced = false,
             Health = v.Health?.ForNewProcess(),
             SavedOn = s.MayRestore(Vm, Host) ? Host : null,
             KeptOn = v.KeptOn.Contains(Host) ? [Host] : [],
@@ -59,10 +60,21 @@ public sealed record VmStarting(VmName Vm, Epoch Epoch, Incarnation Incarnation,
 /// </summary>
 public sealed record VmStopping(VmName Vm, Epoch Epoch, AgentRun Run, string Reason) : Event
 {
+    /// <summary>The stop is planned work, which leaves a guest running that does not shut down.</summary>
+    [Since("0.9.0")]
+    public bool IsPlanned { get; init; }
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.Vm(Vm).Epoch != Epoch
         ? s
-        : s.With(Vm, v => v with { Stop = new StartPermission(Run, index), Start = null, Active = false, Since = index });
+        : s.With(Vm, v => v with
+        {
+            Stop = new StartPermission(Run, index),
+            IsStopPlanned = IsPlanned,
+            Start = null,
+            Active = false,
+            Since = index,
+        });
 }
 
 /// <summary>Confirmed running under the epoch.</summary>
@@ -162,6 +174,7 @@ public sealed record VmWanted(VmName Vm, bool Running, string Operator) : Event
     public override ClusterState Apply(ClusterState s, long index) => s.With(Vm, v => v with
     {
         Wanted = Running,
+        IsStopForced = false,
         StartedByHand = false,
         Failures = Running ? 0 : v.Failures,
         GaveUpOn = Running ? [] : v.GaveUpOn,
@@ -180,7 +193,7 @@ public sealed record VmTakenOut(VmName Vm, TimeSpan StopGrace, long MemoryMb) : 
 {
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.Vms.ContainsKey(Vm)
-        ? s.With(Vm, v => v with { StopGrace = StopGrace, MemoryMb = MemoryMb })
+        ? s.With(Vm, v => v with { StopGrace = StopGrace, MemoryMb = MemoryMb, TimedOutStop = null })
         : s;
 }
 

@@ -24,11 +24,7 @@ internal static class VmRules
             }
             // A backup may have begun since the last search.
             if (state is { Active: true, MoveTo: not null, Move: { } plan } && seen.SearchedSince < plan.Index) continue;
-            if (!v.Permits(state.Stop))
-                return Decision.Record(
-                    "stop",
-                    $"{vm} is stopped on {v.Self}: {reason}",
-                    [new VmStopping(vm, state.Epoch, v.Run, reason), .. own.EndedUnwatched(v) ? Searches.Begin(s, v, vm) : []]);
+            if (!v.Permits(state.Stop)) return Stopping(s, v, own, reason);
             if (seen.Order != state.Stop!.Index || seen.Condition != VmCondition.Absent)
             {
                 no.Say(vm.Value, $"{vm} is being stopped on {v.Self}: {reason}");
@@ -54,8 +50,8 @@ internal static class VmRules
                 no.Alarm(
                     AlarmKind.VmDoesNotEnd,
                     vm.Value,
-                    $"{vm} was killed on {state.Owner!.Host}, but its process is still there or its disks are not released: "
-                    + "it cannot start yet");
+                    $"{vm} was {(PlannedStops.MayKill(s, vm) ? "killed" : "stopped")} on {state.Owner!.Host}, "
+                    + "but its process is still there or its disks are not released: it cannot start yet");
         return null;
     }
 
@@ -81,6 +77,13 @@ internal static class VmRules
                     placed.Vm.Value,
                     $"{placed.Vm} waits for the agent of {host}, which has power: it may run there already (or actorha power off {host})");
         return null;
+    }
+
+    private static Decision Stopping(ClusterState s, View v, in SeenVm own, string reason)
+    {
+        var stopping = new VmStopping(own.Vm, own.State.Epoch, v.Run, reason) { IsPlanned = PlannedStops.IsPlanned(s, own) };
+        var search = own.EndedUnwatched(v) ? Searches.Begin(s, v, own.Vm) : [];
+        return Decision.Record("stop", $"{own.Vm} is stopped on {v.Self}: {reason}", [stopping, .. search]);
     }
 
     private static Decision Released(ClusterState s, View v, in SeenVm own, string reason)

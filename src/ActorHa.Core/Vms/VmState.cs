@@ -26,6 +26,21 @@ public sealed record VmState
     /// </summary>
     public StartPermission? Stop { get; init; }
 
+    /// <summary>See <see cref="VmStopping.IsPlanned"/>. It is about <see cref="Stop"/>, and means nothing without that.</summary>
+    [Since("0.9.0")]
+    public bool IsStopPlanned { get; init; }
+
+    /// <summary>
+    /// An operator's stop or standby has <c>--force</c>, so the guest is killed after its <c>stop-grace</c>. That ends with the VM's next
+    /// assignment, an operator's next start or stop, and the standby.
+    /// </summary>
+    [Since("0.9.0")]
+    public bool IsStopForced { get; init; }
+
+    /// <summary>Its last planned stop that has failed. Read it with <see cref="TimedOutStop.Of"/>.</summary>
+    [Since("0.9.0")]
+    public TimedOutStop? TimedOutStop { get; init; }
+
     /// <summary>Confirmed running.</summary>
     public bool Active { get; init; }
 

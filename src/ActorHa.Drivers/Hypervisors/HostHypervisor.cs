@@ -105,7 +105,12 @@ public sealed class HostHypervisor
     public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel) => _starter.StartAsync(order, cancel);
 
     /// <inheritdoc/>
-    public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => _stopper.StopAsync(vm, grace, cancel);
+    public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) =>
+        _stopper.StopAsync(vm, grace, mayKill: true, cancel);
+
+    /// <inheritdoc/>
+    public Task<StopAnswer> ShutDownAsync(VmName vm, TimeSpan grace, CancellationToken cancel) =>
+        _stopper.StopAsync(vm, grace, mayKill: false, cancel);
 
     /// <summary>
     /// Only presses the VM's power button. If the guest then shuts down, that is reported as its own shutdown. Returns false if the VM has

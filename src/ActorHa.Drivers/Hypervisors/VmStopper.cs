@@ -4,25 +4,29 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors;
 
-/// <summary>Stops a VM: asks the guest, kills, flushes, and makes sure that nothing can bring it back.</summary>
+/// <summary>Stops a VM: asks the guest, kills if it may, flushes, and makes sure that nothing can bring it back.</summary>
 internal sealed class VmStopper(
     HypervisorOptions options, HostBackends backends, BlockingSystemCalls kernel, VmProcessMonitor processes, VmStorageControl storage)
 {
     private const string Killed = "killed";
+    private const string ShutDown = "the guest shut down";
+    private const string LeftRunning = "did not shut down, and keeps running";
 
     // How long a stop waits for what only the hypervisor's daemon knows of a process. It takes milliseconds, unless the daemon hangs.
     private static readonly TimeSpan RefreshBeforeShutdown = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RefreshBeforeKill = TimeSpan.FromMilliseconds(250);
 
-    internal Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel)
+    private static readonly TimeSpan PressAgainAfter = TimeSpan.FromSeconds(3);
+
+    internal Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, bool mayKill, CancellationToken cancel)
     {
         var queue = processes.QueueOf(vm);
-        return queue.StopAsync(grace <= TimeSpan.Zero, async endGrace =>
+        return queue.StopAsync(mayKill && grace <= TimeSpan.Zero, async endGrace =>
         {
             StopAnswer answer;
             try
             {
-                answer = await EndAsync(vm, grace, queue, endGrace, cancel);
+                answer = await EndAsync(vm, grace, mayKill, queue, endGrace, cancel);
             }
             catch (IOException e)
             {
@@ -35,7 +39,7 @@ internal sealed class VmStopper(
         }, cancel);
     }
 
-    private async Task<StopAnswer> EndAsync(VmName vm, TimeSpan grace, VmOperationQueue queue, CancellationToken endGrace,
+    private async Task<StopAnswer> EndAsync(VmName vm, TimeSpan grace, bool mayKill, VmOperationQueue queue, CancellationToken endGrace,
         CancellationToken cancel)
     {
         var outcomes = new List<string>();
@@ -49,8 +53,10 @@ internal sealed class VmStopper(
         {
             foreach (var watched in processes.LiveProcessesOf(vm).Where(handled.Add))
             {
-                var how = await EndAsync(watched, grace, queue, endGrace, cancel);
+                var how = await EndAsync(watched, grace, mayKill, queue, endGrace, cancel);
                 var pid = watched.Process.Pid;
+                if (how == LeftRunning)
+                    return new StopAnswer(vm, false, $"pid {pid} {how}") { LeftRunning = new(pid, watched.Process.Epoch) };
                 wasKilled |= how == Killed && grace > TimeSpan.Zero;
                 if (how is not null) outcomes.Add($"pid {pid} {how}");
                 else stuck.Add($"pid {pid} was killed but has not exited: {VmProcessMonitor.KernelStateOf(pid)}");
@@ -83,8 +89,8 @@ internal sealed class VmStopper(
     }
 
     /// <summary>Ends one process, and returns how it ended; null if it has not exited.</summary>
-    private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, VmOperationQueue queue, CancellationToken endGrace,
-        CancellationToken cancel)
+    private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, bool mayKill, VmOperationQueue queue,
+        CancellationToken endGrace, CancellationToken cancel)
     {
         queue.AddImages(watched.Process.Images);
         var refreshed = watched.Backend?.RefreshAsync(watched.Process) ?? Task.CompletedTask;
@@ -94,26 +100,29 @@ internal sealed class VmStopper(
             await queue.ListAsync(watched.Process.Pid, kernel.OpenFiles).EndsWithinAsync(kernel.ListTimeout, cancel);
         cancel.ThrowIfCancellationRequested();
         watched.ExpectExit();
-        var how = Killed;
-        if (grace > TimeSpan.Zero && await AskGuestAsync(watched, grace, endGrace, cancel)) how = "the guest shut down";
-        else watched.Kill();
+        var hasShutDown = grace > TimeSpan.Zero && await AskGuestAsync(watched, grace, mayKill, endGrace, cancel);
+        if (!hasShutDown && !mayKill) return watched.TryReportExitAgain() ? LeftRunning : ShutDown;
+        var how = hasShutDown ? ShutDown : Killed;
+        if (!hasShutDown) watched.Kill();
         await watched.Ended.EndsWithinAsync(options.KillTimeout, cancel);
         cancel.ThrowIfCancellationRequested();
         return watched.Ended.IsCompleted ? how : null;
     }
 
     /// <summary>Presses the power button and waits; true when the process ended within <paramref name="grace"/>.</summary>
-    private static async Task<bool> AskGuestAsync(WatchedVm vm, TimeSpan grace, CancellationToken endGrace, CancellationToken cancel)
+    private static async Task<bool> AskGuestAsync(WatchedVm vm, TimeSpan grace, bool mayKill, CancellationToken endGrace,
+        CancellationToken cancel)
     {
         if (vm.Backend is not { } backend) return vm.Ended.IsCompleted;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel, endGrace);
         timeout.CancelAfter(grace);
+        vm.ShutdownTimeout = mayKill ? null : grace;
         try
         {
             // Wait for the exit too, so that a backend that hangs does not hide the guest's shutdown.
-            var pressed = backend.PressPowerButtonAsync(vm, timeout.Token);
+            var pressed = mayKill ? backend.PressPowerButtonAsync(vm, timeout.Token) : KeepPressingAsync(backend, vm, timeout.Token);
             await Task.WhenAny(pressed, vm.Ended).WaitAsync(timeout.Token);
-            if (pressed.IsCompleted && !await pressed) return vm.Ended.IsCompleted;
+            if (pressed.IsCompleted && !await pressed && mayKill) return vm.Ended.IsCompleted;
             await vm.Ended.WaitAsync(timeout.Token);
             return true;
         }
@@ -121,5 +130,16 @@ internal sealed class VmStopper(
         {
             return vm.Ended.IsCompleted;
         }
+    }
+
+    /// <summary>A guest that is still booting misses the power button, and the planned work would fail for that alone.</summary>
+    private static async Task<bool> KeepPressingAsync(IHypervisorBackend backend, WatchedVm vm, CancellationToken cancel)
+    {
+        while (await backend.PressPowerButtonAsync(vm, cancel))
+        {
+            if (await vm.Ended.EndsWithinAsync(PressAgainAfter, cancel)) return true;
+            cancel.ThrowIfCancellationRequested();
+        }
+        return false;
     }
 }

@@ -146,6 +146,8 @@ public sealed class HandOverTests
 
         public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel) => throw new NotSupportedException();
 
+        public Task<StopAnswer> ShutDownAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => throw new NotSupportedException();
+
         public async Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel)
         {
             Asked.Add((vm, grace));

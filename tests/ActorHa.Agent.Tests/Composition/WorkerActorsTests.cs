@@ -307,6 +307,8 @@ public sealed class WorkerActorsTests
             return Task.FromResult(new StartAnswer(order.Vm, order.Epoch, false, 0, "no"));
         }
 
+        public Task<StopAnswer> ShutDownAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => throw new NotSupportedException();
+
         public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel)
         {
             Stopped.TrySetResult(vm);

@@ -35,7 +35,7 @@ public sealed class ActionGateTests : IDisposable
             Assert.Equal(["inspect"], await TryEverythingAsync());
         }
         _gate.Follow(Self, Protected);
-        Assert.Equal(["off", "on", "check", "start", "stop", "describe", "vote", "open"], await TryEverythingAsync());
+        Assert.Equal(["off", "on", "check", "start", "stop", "shut down", "describe", "vote", "open"], await TryEverythingAsync());
     }
 
     [Theory]
@@ -125,6 +125,7 @@ public sealed class ActionGateTests : IDisposable
         await device.CheckAsync([], default, default);
         await _parts.Hypervisor!.StartAsync(new(Mail, Epoch.None, ""), default);
         await _parts.Hypervisor.StopAsync(Mail, default, default);
+        await _parts.Hypervisor.ShutDownAsync(Mail, default, default);
         await ((IDescribesVms)_parts.Hypervisor).DescribeAsync(default);
         await ((IHasQuorumDevice)_parts.Hypervisor).RestoreVoteAsync(true, default);
         Record.Exception(Watchdog.Open);
@@ -181,6 +182,8 @@ public sealed class ActionGateTests : IDisposable
         }
 
         public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel) => Note<StartAnswer>("start");
+
+        public Task<StopAnswer> ShutDownAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => Note<StopAnswer>("shut down");
 
         public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => Note<StopAnswer>("stop");
 

@@ -197,6 +197,8 @@ public sealed class FailoverCheckTests
 
         public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel) => throw new NotSupportedException();
 
+        public Task<StopAnswer> ShutDownAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => throw new NotSupportedException();
+
         public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => throw new NotSupportedException();
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;

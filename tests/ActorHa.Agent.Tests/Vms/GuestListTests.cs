@@ -79,6 +79,8 @@ public sealed class GuestListTests : IAsyncLifetime
 
         public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel) => throw new NotSupportedException();
 
+        public Task<StopAnswer> ShutDownAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => throw new NotSupportedException();
+
         public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => throw new NotSupportedException();
 
         public ValueTask DisposeAsync() => default;

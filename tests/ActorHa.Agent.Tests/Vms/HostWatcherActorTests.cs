@@ -127,6 +127,8 @@ public sealed class HostWatcherActorTests
 
         public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel) => throw new NotSupportedException();
 
+        public Task<StopAnswer> ShutDownAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => throw new NotSupportedException();
+
         public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) =>
             Task.FromResult(new StopAnswer(vm, false, "it does not end"));
 

@@ -30,6 +30,8 @@ public sealed class JournalLeaves
         new VmFailed(Mail, E(1), "killed"), new VmTriedAgain(Mail, 2), new VmSteady(Mail, E(1)), new VmReleased(Mail, E(1), true),
         new VmWaiting(Mail, "waits for memory"), new VmDescribed(Mail, 4096, A), new VmWanted(Mail, false, "operator"),
         new VmShutdownTimeDescribed(Mail, Sec(400)),
+        new VmStopTimedOut(Mail),
+        new VmStopForced(Mail),
         new VmTakenOut(Mail, Sec(90), 4096), new ClusterStopBegan("operator", false, Sec(60)), new ClusterStopEnded("boot"),
         new GuestAnswered(Mail, E(1), "digest", Sec(3)), new GuestFailed(Mail, E(1), FailureCause.Probe, "refused"),
         new GuestChecked(Mail, E(1), 20, B, CheckResult.Fails), new GuestFailureEnded(Mail, E(1)), new GuestSteady(Mail, E(1)),

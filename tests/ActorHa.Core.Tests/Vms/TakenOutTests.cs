@@ -13,8 +13,8 @@ public sealed class TakenOutTests
     {
         var c = Applies(TheSite());
         Assert.Equal((VmMode.Stop, Sec(30)), Stops(c));
-        c.Sees(Mail, VmCondition.Stopping, 1, c.Index).Later(39).Decides().ThenSaysNo("mail was killed on applejack, but its process is still there");
-        c.Later(2).Decides().ThenSays("mail was killed on applejack, but its process is still there", alarm: true);
+        c.Sees(Mail, VmCondition.Stopping, 1, c.Index).Later(39).Decides().ThenSaysNo("mail was stopped on applejack, but its process");
+        c.Later(2).Decides().ThenSays("mail was stopped on applejack, but its process", alarm: true);
     }
 
     [Fact]

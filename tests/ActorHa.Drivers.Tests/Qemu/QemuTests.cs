@@ -168,6 +168,19 @@ public class QemuTests
     }
 
     [NeedsFact("qemu-system-x86_64")]
+    public async Task A_shutdown_leaves_a_guest_running_that_does_not_listen()
+    {
+        await using var bench = new Bench();
+        var driver = bench.Driver();
+        var started = await driver.StartAsync(bench.Order(1), None);
+
+        var asked = await driver.ShutDownAsync(bench.Vm, TimeSpan.FromSeconds(0.3), None);
+
+        Assert.Equal((false, new VmLeftRunning(started.Pid, started.Epoch)), (asked.Drained, asked.LeftRunning));
+        Assert.Equal($"pid {started.Pid} killed; flushed", (await driver.StopAsync(bench.Vm, TimeSpan.Zero, None)).Detail);
+    }
+
+    [NeedsFact("qemu-system-x86_64")]
     public async Task A_kill_does_not_wait_out_the_grace_of_a_stop_before_it()
     {
         await using var bench = new Bench();

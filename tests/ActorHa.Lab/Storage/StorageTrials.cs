@@ -96,7 +96,7 @@ internal sealed class StorageTrials(StorageLab lab)
     private async Task LocalDiskAsync(string host)
     {
         const string vm = """
-            cluster.vms.local { memory = 64M, stop-grace = 1s, max-restarts = 0, definition = [
+            cluster.vms.local { memory = 64M, stop-grace = 0s, max-restarts = 0, definition = [
               "-machine", "q35,accel=tcg", "-m", "32", "-nodefaults", "-display", "none", "-drive", "file=/root/local.img,format=raw" ] }
             """;
         foreach (var each in new[] { host, Other(host) }) await lab.OnAsync(each, "truncate -s 1M /root/local.img");

@@ -89,6 +89,11 @@ internal sealed class Caretaker(WorldModel world, Plan plan, HealedSite site)
         }
         foreach (var host in world.Hosts.Except(site.Lost).Where(host => !host.IsInstalled))
             if (Says($"{host.Name} has not joined the cluster: let it join")) host.Join();
+        foreach (var vm in s.Vms.Keys.Where(vm => Says($"kill it with actorha vm stop --force {vm}")))
+            site.Admin.Command(new WantVm(vm, false, Operator) { Force = true });
+        foreach (var vm in s.Config.Vms.Keys)
+            if (site.Told.Any(r => r.Because.Contains($"actorha vm move --force {vm} kills it", StringComparison.Ordinal)))
+                site.Admin.Command(new MoveVm(vm, null, Operator) { Force = true });
         // It was removed from the configuration while people ran it, and is theirs to shut down.
         foreach (var vm in s.Vms.Keys.Except(s.Config.Vms.Keys).Where(vm => Says($": {vm} may write to it")))
             foreach (var host in site.Healed.Where(host => host.Hypervisor.ProcessOf(vm) is { ByHand: true }))

@@ -66,7 +66,7 @@ public static class Directed
         new("moved, and its process does not die", w =>
         {
             A(w).Machine.Unkillable.Add(Vm);
-            Witness(w).Command(new MoveVm(Vm, B(w).Name, Op));
+            Witness(w).Command(new MoveVm(Vm, B(w).Name, Op) { Force = true });
         }),
         new("storage stalls for a while", w =>
         {

@@ -332,7 +332,7 @@ public static class DirectedHidden
         // The copy ends by itself before anybody could record it: that the stop is done must be seen once more.
         new("moved while the majority is away, and a copy by hand comes and ends", w =>
         {
-            Witness(w).Command(new MoveVm(Vm, B(w).Name, Op));
+            Witness(w).Command(new MoveVm(Vm, B(w).Name, Op) { Force = true });
             Outage(w, "stop", Vm, 45);
             In(w, 30, () => A(w).Machine.Spawn(Vm, epoch: null, byHand: true));
             // Long enough to be found by a search.
@@ -341,7 +341,7 @@ public static class DirectedHidden
         // It bears the mark of the ownership that was ordered to end.
         new("moved while the majority is away, and somebody migrates it there by hand", w =>
         {
-            Witness(w).Command(new MoveVm(Vm, B(w).Name, Op));
+            Witness(w).Command(new MoveVm(Vm, B(w).Name, Op) { Force = true });
             Outage(w, "stop", Vm, 45);
             In(w, 30, () => A(w).Machine.Spawn(Vm, w.Journal.State.Vm(Vm).Epoch, byHand: true));
         }, 60),

@@ -12,11 +12,25 @@ internal sealed class StopAudit(WorldModel world) : GuaranteeAudit(world, "I9")
     private readonly HashSet<VmName> _couldNotMigrate = [];
     private readonly Dictionary<VmName, OrderedMove> _moves = [];
 
+    /// <summary>The VMs whose last stop was for a move, a person or a removal, with the entry that began it.</summary>
+    private readonly Dictionary<VmName, long> _plannedStops = [];
+
+    private readonly HashSet<VmName> _forced = [];
+
+    /// <summary>Planned work kills only with <c>--force</c>, or if the guest has to end for another reason meanwhile.</summary>
+    public void KilledAfterGrace(SimMember host, VmName vm)
+    {
+        if (!_plannedStops.TryGetValue(vm, out var index) || State.Vm(vm).Stop?.Index != index) return;
+        if (_forced.Contains(vm) || State.IsGoingDown(host.Name) || State.Vm(vm).Health?.Restart is not null) return;
+        Breach($"{vm} is killed on {host.Name} for planned work, and nobody has forced that");
+    }
+
     /// <summary>A driver has found a lasting obstacle to a live migration.</summary>
     public void CannotMigrate(VmName vm) => _couldNotMigrate.Add(vm);
 
     internal override void OnEvent(ClusterState s, SimMember by, JournalEntry entry, Event e)
     {
+        if (e is VmMovePlanned { IsForced: true } forcedMove) _forced.Add(forcedMove.Vm);
         switch (e)
         {
             case VmWanted { Running: false } stop: _stoppedByPerson.Add(stop.Vm); break;
@@ -31,8 +45,21 @@ internal sealed class StopAudit(WorldModel world) : GuaranteeAudit(world, "I9")
             case VmMovePlanned { Mode: MoveMode.Offline } plan: CheckRebootForMove(s, entry, plan); break;
             case HostIsolated isolated when s.Host(isolated.Host).Isolation is null: CheckIsolated(entry.Who, isolated.Host); break;
             case FenceRequested { Reason: FenceReason.Isolation } fence: CheckIsolated(entry.Who, fence.Host); break;
-            case VmStopping stop: CheckStop(s, entry.Who, stop.Vm); break;
+            case VmStopping stop:
+                CheckStop(s, entry.Who, stop.Vm);
+                if (IsForPlannedWork(s, entry.Who, stop.Vm)) _plannedStops[stop.Vm] = entry.Index;
+                break;
+            case VmStopForced forced: _forced.Add(forced.Vm); break;
+            case VmAssigned assigned: _forced.Remove(assigned.Vm); break;
         }
+    }
+
+    /// <summary>Beside a member of the previous release, every stop kills.</summary>
+    private static bool IsForPlannedWork(ClusterState s, MemberName host, VmName vm)
+    {
+        var state = s.Vm(vm);
+        if (!s.AllRunThisRelease() || s.IsGoingDown(host) || state.Health?.Restart is not null) return false;
+        return !s.Config.Vms.TryGetValue(vm, out var config) || (!config.Preemptible && (!state.Wanted || state.MoveTo is not null));
     }
 
     /// <summary>A restore voids all moves, and brings back the stops that people had ordered at the time of the backup.</summary>

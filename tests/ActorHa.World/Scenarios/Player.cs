@@ -172,6 +172,7 @@ public sealed class Player
             case "protect": _world.Admin.Command(new Protect(_world.Voters, "operator")); break;
             case "unprotect": _world.Admin.Command(new Unprotect("operator")); break;
             case "standby" when w[2] == "live": _world.Admin.Command(new SetStandby(new(w[1]), true, "operator") { IsLive = true }); break;
+            case "standby" when w[2] == "force": _world.Admin.Command(new SetStandby(new(w[1]), true, "operator") { Force = true }); break;
             case "standby": _world.Admin.Command(new SetStandby(new(w[1]), w.Is(2, "on", "off"), "operator")); break;
             case "confirm": _world["rainbowdash"].Command(new ConfirmFence(new(w[1]), w[2], "operator")); break;
             case "release": _world.Admin.Command(new ReleaseHost(new(w[1]), "operator")); break;
@@ -260,7 +261,7 @@ public sealed class Player
     private void Vm(ScenarioLine w) => _world.Admin.Command(w[1] switch
     {
         "start" => new WantVm(new(w[2]), true, "operator"),
-        "stop" => new WantVm(new(w[2]), false, "operator"),
+        "stop" => new WantVm(new(w[2]), false, "operator") { Force = w.Count > 3 && w.Is(3, "force", "wait") },
         "move" => new MoveVm(new(w[2]), new(w[3]), "operator")
         {
             Mode = w.Count > 4 ? w.OneOf<MoveMode>(4) : MoveMode.Offline,

@@ -30,7 +30,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
                 ReplicateVm r => () => Replicate(r.Order),
                 StopReplicatingVm => () => _replication!.Stop(),
                 StartVm s => () => Start(s),
-                StopVm s => () => Stop(s.Grace),
+                StopVm s => () => Stop(s),
             };
             execute();
         }
@@ -172,20 +172,28 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
         return world.Storage.Locked(start.Definition) is { } disk ? $"another process holds the lock on {disk}" : null;
     }
 
-    private void Stop(TimeSpan grace)
+    private void Stop(StopVm stop)
     {
         Void();
         var life = member.Life;
-        world.Step(member, StepKind.Stop, vm.Value, () => Stop(grace, life));
+        world.Step(member, StepKind.Stop, vm.Value, () => Stop(stop, life));
     }
 
-    private void Stop(TimeSpan grace, int life)
+    private void Stop(StopVm stop, int life)
     {
+        var grace = stop.Grace;
+        if (!stop.MayKill && SlowProcess() is not null)
+        {
+            AwaitGuest(stop, life, (int)grace.TotalSeconds);
+            return;
+        }
         // A guest that hears the power button needs a second; a kill is quick.
-        var isKilled = grace > TimeSpan.Zero && _machine.IgnoresButton.Contains(vm);
+        var runs = _machine.Processes.Exists(p => p.Vm == vm);
+        var isKilled = runs && grace > TimeSpan.Zero && _machine.IgnoresButton.Contains(vm);
         var usualTime = grace > TimeSpan.Zero ? TimeSpan.FromSeconds(1) : TimeSpan.FromMilliseconds(20);
         WhenUnlocked(isKilled ? grace : usualTime, () =>
         {
+            var process = _machine.Processes.Find(p => p.Vm == vm);
             if (_machine.Unkillable.Contains(vm) || _machine.StorageStalls)
             {
                 Later(SimSupervisors.Patience, () => Answer(life, new VmStopped(false, "it was killed and does not end")));
@@ -193,15 +201,29 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
             }
             if (life != member.Life) return;
             world.Audit.Stopped(_machine, vm);
+            var wasKilled = isKilled && process is not null;
+            if (wasKilled) world.Audit.Stops.KilledAfterGrace(member, vm);
             if (world.Inventory.MistakenFor(vm, member) is { IsRunning: true } other && other.Host == member)
                 world.Audit.Commands.Touches(member, other, "stops");
-            var moved = (_machine.Processes.Find(p => p.Vm == vm) ?? _newest)?.Guest.HasMoved == true;
+            var moved = (process ?? _newest)?.Guest.HasMoved == true;
             _machine.End(vm);
             member.Storage.Release(vm);
             var wasMigrated = member.Hypervisor.WasMigrated(vm);
-            Answer(life, new VmStopped(true, "stopped") { MayHaveMoved = moved, WasMigrated = wasMigrated, WasKilled = isKilled });
+            Answer(life, new VmStopped(true, "stopped") { MayHaveMoved = moved, WasMigrated = wasMigrated, WasKilled = wasKilled });
         });
     }
+
+    /// <summary>A stop that may not kill leaves the process running, unless that ends within so many seconds.</summary>
+    private void AwaitGuest(StopVm stop, int life, int seconds) => Later(TimeSpan.FromSeconds(1), () =>
+    {
+        if (SlowProcess() is not { } process) Stop(stop, life);
+        else if (seconds > 1) AwaitGuest(stop, life, seconds - 1);
+        else Answer(life, new VmLeftRunning(process.Pid, process.Epoch));
+    });
+
+    /// <summary>The driver cannot tell a process that is stuck from a guest that is slow.</summary>
+    private SimProcess? SlowProcess() =>
+        _machine.IgnoresButton.Contains(vm) || _machine.Unkillable.Contains(vm) ? _machine.Processes.Find(p => p.Vm == vm) : null;
 
     /// <summary>A start by somebody else holds the VM's lock from its hook until its process exists.</summary>
     private void WhenUnlocked(TimeSpan delay, Action action) => Later(delay, () =>

@@ -29,6 +29,9 @@ internal sealed class OrderProgress(Instant started, TimeSpan retry)
 
     public long LastStop { get; private set; }
 
+    /// <summary>See <see cref="VmObservation.LeftRunningBy"/>.</summary>
+    public long LeftRunningBy { get; private set; }
+
     /// <summary>The number of starts in a row that a temporary obstacle has blocked.</summary>
     public int BlockedStarts { get; private set; }
 
@@ -66,6 +69,12 @@ internal sealed class OrderProgress(Instant started, TimeSpan retry)
         if (isDrained) LastStop = InFlight;
         else RetryStopAt = now + retry;
         if (Current.Mode != VmMode.StopStray) BlockedStarts = 0;
+        InFlight = 0;
+    }
+
+    public void EndStopWithGuestRunning()
+    {
+        LeftRunningBy = InFlight;
         InFlight = 0;
     }
 

@@ -49,6 +49,9 @@ internal sealed class TrackedProcess
         WasKilled |= stopped.WasKilled;
     }
 
+    /// <summary>A stop without a grace period kills a guest that an earlier try has left running.</summary>
+    public void OnKilledAfterGrace() => WasKilled = true;
+
     /// <summary>A scan has found no process.</summary>
     public void OnMissing(HypervisorTask? endedBy)
     {

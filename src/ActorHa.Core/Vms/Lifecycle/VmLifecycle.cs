@@ -97,6 +97,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
             VmScanFailed failure => () => OnScanFailed(failure.Why, now),
             VmStarted start => () => OnStarted(start, now),
             VmStopped stop => () => OnStopped(stop, now),
+            VmLeftRunning left => () => OnLeftRunning(left, now),
             VmEnded end => () => OnEnded(end, now),
             VmMigrated step => () => OnMigrationStep(step, now),
             VmReplicated step => () => OnReplicationStep(step),
@@ -209,6 +210,12 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
         else Report(new(VmCondition.Unknown, Seen.Epoch, order, Seen.Pid, $"could not be stopped: {stop.Detail}", now));
     }
 
+    private void OnLeftRunning(VmLeftRunning left, Instant now)
+    {
+        _orders.EndStopWithGuestRunning();
+        Report(new(VmCondition.Running, left.Epoch, _orders.LastStop, left.Pid, "its guest has not shut down", now));
+    }
+
     private void OnEnded(VmEnded end, Instant now)
     {
         if (!IsRunning || end.Pid != Seen.Pid) return;
@@ -299,15 +306,20 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     {
         var wasExecuted = Order.Index <= _orders.LastStop;
         if (wasExecuted && IsStillStopped()) return;
+        // The guest has had its time. The journal ends this order now, or allows the kill.
+        var isGraceOver = Order.Index == _orders.LeftRunningBy;
+        if (isGraceOver && !Order.MayKill && !Seen.IsGone) return;
         if (now < _orders.RetryStopAt)
         {
             _effects.Add(new WakeVm(_orders.RetryStopAt - now));
             return;
         }
 
+        var killsNow = Order.Mode == VmMode.StopStray || (isGraceOver && Order.MayKill);
+        if (isGraceOver && IsRunning) _process.OnKilledAfterGrace();
         _orders.BeginStop();
         Report(new(VmCondition.Stopping, Seen.Epoch, Order.Index, Seen.Pid, "being stopped", now));
-        _effects.Add(new StopVm(Order.Mode == VmMode.Stop ? Order.Grace : TimeSpan.Zero));
+        _effects.Add(new StopVm(killsNow ? TimeSpan.Zero : Order.Grace) { MayKill = Order.MayKill });
     }
 
     /// <summary>
@@ -351,6 +363,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
             Activity = _migration.IsWorking ? _activity with { IsBusy = true } : _activity,
             EndedBy = _process.EndedBy,
             WasKilled = _process.WasKilled,
+            LeftRunningBy = _orders.LeftRunningBy,
             Migration = _migration.Report,
             Replicated = _orders.Replicated,
             MigrationSince = _migration.Report.Steps.IsEmpty ? default : _migratedAt,

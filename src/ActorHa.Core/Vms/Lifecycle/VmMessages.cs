@@ -47,6 +47,9 @@ public sealed record VmStopped(bool Drained, string Detail) : VmMessage
     public bool WasKilled { get; init; }
 }
 
+/// <summary>A stop that may not kill has ended, and the guest has not shut down.</summary>
+public sealed record VmLeftRunning(int Pid, Epoch? Epoch) : VmMessage;
+
 /// <summary>The process has ended.</summary>
 public sealed record VmEnded(int Pid, bool ByGuest, string Detail) : VmMessage
 {
@@ -95,7 +98,11 @@ public sealed record PollVm(TimeSpan After) : VmEffect;
 public sealed record ScanForVm : VmEffect;
 
 /// <summary>Stop the process until drained.</summary>
-public sealed record StopVm(TimeSpan Grace) : VmEffect;
+public sealed record StopVm(TimeSpan Grace) : VmEffect
+{
+    /// <summary>See <see cref="VmOrder.MayKill"/>. A guest that is left running is answered with <see cref="VmLeftRunning"/>.</summary>
+    public bool MayKill { get; init; } = true;
+}
 
 /// <summary>Send a <see cref="VmTick"/> after this time.</summary>
 public sealed record WakeVm(TimeSpan After) : VmEffect;

@@ -45,6 +45,9 @@ public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Ord
     /// <summary>See <see cref="VmStopped.WasKilled"/>.</summary>
     public bool WasKilled { get; init; }
 
+    /// <summary>The newest stop whose guest did not shut down, and was left running; 0 = none in this agent run.</summary>
+    public long LeftRunningBy { get; init; }
+
     /// <summary>This host's steps in its live migration.</summary>
     public MigrationReport Migration { get; init; } = MigrationReport.None;
 

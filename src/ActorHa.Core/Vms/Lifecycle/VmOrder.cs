@@ -23,6 +23,9 @@ public sealed record VmOrder(VmMode Mode, Epoch Epoch, long Index, string Defini
     /// </summary>
     public long Search { get; init; }
 
+    /// <summary>A stop kills a guest that has not shut down within <see cref="Grace"/>. Otherwise it leaves it running.</summary>
+    public bool MayKill { get; init; } = true;
+
     /// <summary>Something waits for a task of the hypervisor to end: this host searches again and again.</summary>
     public bool IsPolled { get; init; }
 

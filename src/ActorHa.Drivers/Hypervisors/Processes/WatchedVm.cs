@@ -85,6 +85,18 @@ internal sealed class WatchedVm : IDisposable
     /// <summary>Marks the coming exit as intended, so that it is not reported.</summary>
     internal void ExpectExit() => _isExitIntended = true;
 
+    /// <summary>Undoes <see cref="ExpectExit"/>. False if the process has exited meanwhile, which may not be reported.</summary>
+    internal bool TryReportExitAgain()
+    {
+        _isExitIntended = false;
+        // The exit must not be read before the write above is visible, or both sides could leave it to the other.
+        Interlocked.MemoryBarrier();
+        return !Ended.IsCompleted;
+    }
+
+    /// <summary>After this time the stop that presses the power button leaves the guest running; null = it kills the guest.</summary>
+    internal TimeSpan? ShutdownTimeout { get; set; }
+
     internal bool Kill() => Handle.Kill();
 
     /// <summary>Called on the exit monitor's thread when the process has exited.</summary>

@@ -76,14 +76,14 @@ internal sealed class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBackend
         {
             try
             {
-                var end = await ShutDownAsync(id).WaitAsync(cancel);
+                var end = await ShutDownAsync(id, vm).WaitAsync(cancel);
                 // A paused guest cannot shut down, and would be killed after its grace period.
                 if (end.LastOutput.Contains("VM is paused", StringComparison.Ordinal))
                 {
                     // A backup's process for a stopped VM has no guest yet, and must not boot one.
                     if (await _guests.StatusAsync(id) == "prelaunch") return false;
                     await Pve.Commands.CallAsync("resume", id, "--skiplock").WaitAsync(cancel);
-                    end = await ShutDownAsync(id).WaitAsync(cancel);
+                    end = await ShutDownAsync(id, vm).WaitAsync(cancel);
                 }
                 if (end.Succeeded) return true;
             }
@@ -209,8 +209,8 @@ internal sealed class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBackend
     /// Runs <c>qm shutdown</c> with a timeout above any grace period. Locks are skipped: the cluster has waited for their holder, or was
     /// told not to.
     /// </summary>
-    private Task<ProxmoxProgramResult> ShutDownAsync(string id) =>
-        Pve.Commands.CallAsync("shutdown", id, "--skiplock", "--timeout", "7200");
+    private Task<ProxmoxProgramResult> ShutDownAsync(string id, WatchedVm vm) =>
+        Pve.Commands.CallAsync("shutdown", id, "--skiplock", "--timeout", ProxmoxCommands.ShutdownTimeoutOf(vm));
 
     /// <summary>Processes of its control group: the TPM's, and those of shared folders.</summary>
     private string[] HelpersOf(string id)

@@ -81,7 +81,8 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     {
         try
         {
-            if ((await Pve.Commands.CallAsync("shutdown", vm.Process.Id!, "--timeout", "7200").WaitAsync(cancel)).Succeeded) return true;
+            var shutdown = Pve.Commands.CallAsync("shutdown", vm.Process.Id!, "--timeout", ProxmoxCommands.ShutdownTimeoutOf(vm));
+            if ((await shutdown.WaitAsync(cancel)).Succeeded) return true;
         }
         catch (Exception e) when (e is IOException or Win32Exception)
         {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
 using ActorHa.Configuration.Proxmox;
+using ActorHa.Drivers.Hypervisors.Processes;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
@@ -37,6 +38,11 @@ internal sealed class ProxmoxCommands(ProxmoxOptions options, ProxmoxGuestKind k
     /// <summary>The variable tells the hook and the next agent that this call is ours.</summary>
     internal Task<ProxmoxProgramResult> CallAsync(string command, string id, params string[] words) =>
         programs.RunAsync(Program, $"{id}.{command}", [command, id, .. words], [$"{ProxmoxProcessIdentifier.VmVariable}={id}"]);
+
+    /// <summary>
+    /// The <c>--timeout</c> of a shutdown. Its task holds the guest's lock, so it must end soon after a stop that leaves the guest running.
+    /// </summary>
+    internal static string ShutdownTimeoutOf(WatchedVm vm) => vm.ShutdownTimeout is { } time ? $"{(int)time.TotalSeconds + 2}" : "7200";
 
     internal MigrationLog MigrationLogOf(string id) => MigrationLog.Read(programs.LogOf($"{id}.migrate"));
 
