@@ -34,6 +34,7 @@ public static class Catalogue
         .. NewSiteFaults.All,
         LastHostAftermath.Kind,
         UpgradeFaults.Kind,
+        SlowGuestFaults.Kind,
         .. Themes.Kinds,
         .. Sessions.Kinds,
         .. ReferenceFaults.All,
@@ -45,7 +46,7 @@ public static class Catalogue
     /// </summary>
     public static readonly ImmutableArray<FaultKind> OfSteps =
         [.. All.Where(k => k.Class is not ("watchdog" or "health" or "storage" or "replication" or "checkpoint" or "last-host"))
-            .Except(ObserveFaults.All).Except(NewSiteFaults.All).Except([UpgradeFaults.Kind])
+            .Except(ObserveFaults.All).Except(NewSiteFaults.All).Except([UpgradeFaults.Kind, SlowGuestFaults.Kind])
             .Except(LinkFaults.All).Except(SiteFaults.All).Except(ClusterStopFaults.All).Except(Themes.Kinds).Except(Sessions.Kinds)
             .Except(ReferenceFaults.All).Except(ConfigEdits.All)];
 

@@ -56,6 +56,7 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
         plan = IsolationFaults.Add(plan with { Aftermath = AftermathRun.Draw(plan, Dice(seed, 3)) }, Dice(seed, 9));
         plan = LastHostAftermath.Add(CheckpointFaults.Add(plan, Dice(seed, 10)), Dice(seed, 11));
         plan = UpgradeFaults.Add(NewSiteFaults.Add(plan, Dice(seed, 12)), Dice(seed, 13));
+        plan = SlowGuestFaults.Add(plan, Dice(seed, 14));
         return plan with { Variant = plan.Variant with { HasStorageDrivers = true } };
     }
 
