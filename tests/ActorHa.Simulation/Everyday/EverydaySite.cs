@@ -20,7 +20,7 @@ public enum SiteStorage
     Drbd,
 }
 
-/// <summary>A site as the manual describes it, with the settings that <c>actorha init</c> writes.</summary>
+/// <summary>A site as the manual describes it, with a file that has only its members, devices and guests.</summary>
 /// <param name="Name">Its name in the table.</param>
 /// <param name="Description">What it has, for the manual.</param>
 /// <param name="Storage">Its storage.</param>

@@ -3,7 +3,7 @@ using ActorHa.World;
 
 namespace ActorHa.Simulation;
 
-/// <summary>Sites with the settings of <c>actorha init</c> and with the devices that the manual recommends, and their faults.</summary>
+/// <summary>Sites with a file's defaults and with the devices that the manual recommends, and their faults.</summary>
 internal static class NewSiteFaults
 {
     public const string Class = "new-site";

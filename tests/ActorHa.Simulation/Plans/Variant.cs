@@ -76,7 +76,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>How many members have a second link: none, the hosts, or the witness too.</summary>
     public int OnSecondLink { get; init; }
 
-    /// <summary>It has the settings that <c>actorha init</c> writes, and with Proxmox VE a QDevice.</summary>
+    /// <summary>It has a file's defaults, and with Proxmox VE a QDevice.</summary>
     public bool IsNewSite { get; init; }
 
     /// <summary>The number of the member that begins with <see cref="Readers.Previous"/>; null = none does.</summary>
