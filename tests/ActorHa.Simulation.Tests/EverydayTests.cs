@@ -71,11 +71,13 @@ public sealed class EverydayTests
         Assert.Equal(fails, Unlisted(price).Contains(HarmKind.LostWrites));
     }
 
-    [Fact]
-    public void A_guest_that_is_not_replicated_again_fails_the_table()
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public void A_guest_may_stay_unreplicated_only_for_its_unsent_writes(int lostWrites, bool fails)
     {
-        _with.Guests[Mail].IsLeftUnreplicated = true;
-        Assert.Contains(HarmKind.Unreplicated, Unlisted(Prices.Fence | Prices.Loss));
+        (_with.Guests[Mail].IsLeftUnreplicated, _with.Guests[Mail].LostWrites) = (true, lostWrites);
+        Assert.Equal(fails, Unlisted(Prices.Fence | Prices.Loss).Contains(HarmKind.Unreplicated));
     }
 
     [Theory]

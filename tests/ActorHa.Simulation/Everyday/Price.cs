@@ -62,6 +62,11 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
             + "writes since the last run of its job.",
             (c, harm) => MayPay(c, Prices.Loss) && IsOfOneLoss(c, harm)),
         new(
+            "no room",
+            "Those writes stay on the old host. If its pool has no room to keep them beside a whole replica, the guest is not replicated "
+            + "until [you make room or discard them](replication.md#the-old-host-returns).",
+            (c, harm) => MayPay(c, Prices.Loss) && IsOfUnsentWrites(c, harm)),
+        new(
             "majority",
             "Nothing starts or fails over without a majority. A host that is up alone waits for a second member.",
             (c, harm) => MayPay(c, Prices.Majority) && IsOfALostMajority(c, harm)),
@@ -127,6 +132,10 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
 
     private static bool IsOfOneLoss(Comparison c, Harm harm) =>
         harm.Kind == HarmKind.LostWrites && HasFailedOver(c, harm.Host) && harm.Seconds <= EverydaySite.MaxDataLoss.TotalSeconds;
+
+    private static bool IsOfUnsentWrites(Comparison c, Harm harm) =>
+        harm is { Kind: HarmKind.Unreplicated, Guest: { } guest }
+        && c.Protected.Guests[EverydaySite.Guests.IndexOf(guest)] is { HasMoved: true, LostWrites: > 0 };
 
     private static bool IsOfOneReset(Comparison c, Harm harm)
     {
