@@ -83,6 +83,7 @@ public static class ClusterDecider
         (SearchRules.Adopt, Modes.Normal | Modes.Stopped),
         (ReplicationRules.EndStep, Modes.All),
         (ReplicaReports.RecordChanges, Modes.All),
+        (FailoverUndo.GoBack, Modes.Normal),
         (DiskRules.Pin, Modes.Protected),
 
         // Moves, stops and starts. A VM's identity and definition are recorded before a host takes or starts it.

@@ -120,12 +120,14 @@ public static class Invariants
     private static string? CheckAdmission(ClusterState s, MemberName host) =>
         s.Host(host).Reported < s.Restored ? $"I2: {host} is admitted, and has not reported since the journal was restored" : null;
 
-    /// <summary>I8: a replica is used only after its source is proven off, or an operator has chosen it.</summary>
+    /// <summary>I8: a replica is used only after its source is proven off or lacks the disks, or an operator has chosen it.</summary>
     private static string? CheckReplicationStep(ClusterState s, ReplicationStepBegan began)
     {
         if (began.Step is not { Action: ReplicationAction.TakeOver, Peer: { } source }) return null;
-        var isDataHere = s.Vm(began.Vm).Replication is { } r && (r.Chosen ?? r.Source) == began.Host;
-        if (began.Step.IsPeerRunning && isDataHere) return null;
+        var r = s.Vm(began.Vm).Replication;
+        var isDataHere = (r?.Chosen ?? r?.Source) == began.Host;
+        var lacksDisks = r?.Source == source && r.IsSourceLost(s);
+        if (began.Step.IsPeerRunning && (isDataHere || lacksDisks)) return null;
         return s.Host(source).IsLiving ? $"I8: {began.Host} uses its replica of {began.Vm}, though {source} is not proven off" : null;
     }
 

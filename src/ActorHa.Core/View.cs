@@ -169,6 +169,13 @@ public sealed record View
     /// </summary>
     public ImmutableSortedDictionary<MemberName, long> RequestEnded { get; init; } = ImmutableSortedDictionary<MemberName, long>.Empty;
 
+    /// <summary>For each host, the entry of the newest order that has given it power, among those that this process has read.</summary>
+    public ImmutableSortedDictionary<MemberName, long> PoweredOn { get; init; } = ImmutableSortedDictionary<MemberName, long>.Empty;
+
+    /// <summary>The VMs that have failed over to this host's replica, and have not run on it.</summary>
+    public ImmutableSortedDictionary<VmName, UnusedReplica> UnusedReplicas { get; init; } =
+        ImmutableSortedDictionary<VmName, UnusedReplica>.Empty;
+
     /// <summary>The watchdog thread's report.</summary>
     public WatchdogReport Watchdog { get; init; } = WatchdogReport.Closed;
 
@@ -241,6 +248,8 @@ public sealed record View
         {
             Learned = Learned.Add(after.Index, now),
             RequestEnded = ended,
+            PoweredOn = SourceWait.Learn(PoweredOn, before, after),
+            UnusedReplicas = FailoverUndo.Learn(this, before, after),
             Protections = MayFence(after) ? Protections : Protections.Clear(),
             RecoveredAt = HostRecovery.Learn(RecoveredAt, before, after, now),
             ClearHosts = ClearHosts.Learn(before, after),

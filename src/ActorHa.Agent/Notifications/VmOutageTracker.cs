@@ -124,7 +124,8 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
     {
         var parts = up.GroupBy(vm => HostOf(state, vm))
             .Select(on => $"{Names([.. on])} {(on.Count() == 1 ? "runs" : "run")} on {on.Key} again");
-        if (up.FindAll(Losses.ContainsKey) is [_, ..] behind) parts = parts.Append($"{Names(behind)} lost recent writes");
+        var behind = up.FindAll(vm => Losses.GetValueOrDefault(vm) is { Loss: not { Ticks: 0 } });
+        if (behind.Count > 0) parts = parts.Append($"{Names(behind)} lost recent writes");
         if (up.FindAll(Killed.Contains) is [_, ..] killed) parts = parts.Append($"{Names(killed)} had to be killed");
         if (down.Count == 0) return string.Join("; ", parts.Append(cause));
         var (one, several) = down.Exists(vm => IsSilent(state, vm)) ? ("does not answer", "do not answer") : ("is down", "are down");

@@ -69,8 +69,8 @@ public static class ZfsReplicaHosts
     internal static string? WhyNot(ClusterState s, VmConfig config, VmReplication r, MemberName host)
     {
         if (r.ChosenIn(s) is { } chosen) return chosen == host ? null : $"an operator has chosen the copy on {chosen}";
-        if (host == r.Source) return null;
-        if (s.Host(r.Source).IsLiving)
+        if (host == r.Source) return r.EndIn(s) is { LacksDisks: true } ? $"{host} lacks its disks" : null;
+        if (!r.IsSourceLost(s))
             return r.On(r.Source).Failed is { Step: { Action: ReplicationAction.Migrate } step } failed && step.Peer == host
                 ? $"its last replication to {host} has failed: {failed.Reason}"
                 : WhyNoReplica(s, config, r, host, ReplicaUse.Move);
@@ -85,15 +85,15 @@ public static class ZfsReplicaHosts
     internal static IEnumerable<MemberName> Rank(ClusterState s, VmReplication? r, IEnumerable<MemberName> hosts)
     {
         if (r is null) return hosts;
-        return s.Host(r.Source).IsLiving
-            ? hosts.OrderBy(host => host != r.Source)
-            : hosts.OrderByDescending(host => r.ReportOf(s, host)?.Snapshot?.TakenAt);
+        return r.IsSourceLost(s)
+            ? hosts.OrderByDescending(host => r.ReportOf(s, host)?.Snapshot?.TakenAt)
+            : hosts.OrderBy(host => host != r.Source);
     }
 
     /// <summary>Whether placement waits a moment, because it is not yet known which of several replicas is the newest.</summary>
     internal static bool AreReporting(ClusterState s, View v, VmName vm)
     {
-        if (s.Vm(vm).Replication is not { } r || s.Host(r.Source).IsLiving) return false;
+        if (s.Vm(vm).Replication is not { } r || !r.IsSourceLost(s)) return false;
         var hosts = ForFailover(s, s.Config.Vms[vm], r).ToList();
         if (hosts.Count < 2) return false;
         return r.EndIn(s) is not { At: not null } end
@@ -156,8 +156,10 @@ public static class ZfsReplicaHosts
         var hasNoWayOut = lacks.Length > 0 && !hosts[false].Any();
         if (JoinAdvice(s, r) is { } join) return hasNoWayOut ? $"{join}{lacks}" : $"{join}. Once it is off, {wayOut}{lacks}";
 
-        var back = $"{SilenceOf(s, r)}Bring {r.Source} back";
-        var first = s.Host(r.Source).IsLiving ? $"run actorha power off {r.Source}, after which " : "";
+        var back = r.EndIn(s) is { LacksDisks: true }
+            ? $"{r.Source} lacks its disks: bring its pool back"
+            : $"{SilenceOf(s, r)}Bring {r.Source} back";
+        var first = r.IsSourceLost(s) ? "" : $"run actorha power off {r.Source}, after which ";
         return hasNoWayOut ? $"{back}{lacks}" : $"{back} to lose nothing, or {first}{wayOut}{lacks}";
     }
 

@@ -8,13 +8,15 @@ internal static class AutomaticPowerOn
     {
         var h = s.Host(host);
         var isByPolicy = IsWantedByPolicy(s, v, host);
-        var isWanted = isByPolicy || (IsFencedByDevice(h) && IsAwaitedByReplica(s, v, host));
+        var isAwaited = IsFencedByDevice(h) && IsAwaitedByReplica(s, v, host);
+        var isWanted = isByPolicy || isAwaited;
         return Answer() with { IsWantedNow = isWanted, IsSwitchedOff = h.SwitchedOff is not null };
 
         PowerReturn Answer()
         {
             if (!isWanted && !IsOwed(s, host)) return new PowerReturn.Unwanted(WhyUnwanted(s, h));
-            if (s.IsQuarantined(h)) return new PowerReturn.Quarantined(h.Fences);
+            // A host in quarantine gets no VMs, but may send the last writes of those that wait for it.
+            if (s.IsQuarantined(h) && !isAwaited) return new PowerReturn.Quarantined(h.Fences);
             if (!isWanted && AwaitsRestartOfSite(s, v, h)) return new PowerReturn.AwaitsRestartOfSite();
             if (s.Maintenance is not null) return new PowerReturn.AwaitsEndOfMaintenance();
             if (HypervisorQuorum.WhyNoAutomaticPowerOn(s, v, host) is { } vote) return new PowerReturn.AwaitsVote(vote);

@@ -19,7 +19,7 @@ public enum Power
     Absent,
 
     /// <summary>
-    /// A plug's relay is on, and its meter shows no power: reason enough to fence a silent host, but never taken for off.
+    /// A plug's relay is on, and its meter shows no power. If that lasts, a silent host is fenced; it is never taken for off.
     /// </summary>
     NoLoad,
 }

@@ -17,6 +17,7 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
         // The proof of a host that is off ends no guest. It bounds a replica's loss, and lets an operator accept that loss.
         var tied = First(vm => HasOnlyData(s, vm, host));
         if (tied is not null && v.Peer(host).Verdict == Verdict.PoweredOff) return null;
+        if (tied is not null && WouldBootWithTheData) return null;
 
         var waiting = First(WaitsForAnAnswer);
         var added = First(IsNewAndNotFound);
@@ -45,6 +46,11 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
 
     /// <summary>Whether the host may run a guest that could run elsewhere, or that keeps another one from starting.</summary>
     public bool MayRunGuests => HostReports.IsAwaited(s, _state) || First(IsHeldThere) is not null;
+
+    /// <summary>Whether one power cycle would bring a replicated VM back. On a host that responds, the VM still runs.</summary>
+    private bool WouldBootWithTheData =>
+        v.Peer(host).Verdict is not (Verdict.AgentSilent or Verdict.Contradiction)
+        && First(vm => HasOnlyData(s, vm, host) && SourceWait.WouldFollowAFence(s, vm, host)) is not null;
 
     private VmName? First(Func<VmName, bool> condition)
     {

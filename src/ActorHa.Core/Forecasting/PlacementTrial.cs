@@ -37,18 +37,13 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
         ? $"waits about {Spans.Of(driver.DefinitionsLocked)} until its configuration can move"
         : null;
 
-    private string? WaitForHost(VmConfig config, MemberName source)
-    {
-        if (config.WaitForHost == TimeSpan.Zero) return null;
-        var wait = $"waits up to {Spans.Of(config.WaitForHost)} for {source} to come back";
-        var hasMeter = HardwareRules.SmartPlugLevel(_s.Config, source) == HostFencer.FirstLevel;
-        var isShorter = hasMeter && NoLoadReadings.Enough < config.WaitForHost;
-        return isShorter ? $"{wait}, or {Spans.Of(NoLoadReadings.Enough)} if its plug measures no load" : wait;
-    }
+    private static string? WaitForHost(VmConfig config, MemberName source) => config.WaitForHost > TimeSpan.Zero
+        ? $"waits up to {Spans.Of(config.WaitForHost)} for {source} to come back"
+        : null;
 
     private VmForecast WithLoss(VmForecast outcome)
     {
-        if (outcome.Target is not { } host || _s.Vm(outcome.Vm).Replication is not { } r || _s.Host(r.Source).IsLiving) return outcome;
+        if (outcome.Target is not { } host || _s.Vm(outcome.Vm).Replication is not { } r || !r.IsSourceLost(_s)) return outcome;
         var config = _s.Config.Vms[outcome.Vm];
         if ((facts.Snapshot(host, outcome.Vm)?.LossAt(v.Wall) ?? config.MaxDataLoss) is not { } loss) return outcome;
         var forHost = WaitForHost(config, r.Source);

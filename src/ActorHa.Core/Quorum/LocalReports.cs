@@ -15,7 +15,11 @@ internal sealed class LocalReports
         FenceProgressReported report => v with { Fencers = v.Fencers.SetItem(report.Host, report.Report) },
         ProtectionReported report => v.MayFence(s) ? WithProtection(v, report.Host, report.Protection) : v,
         FalseOffReported report => v with { FalseOffs = v.FalseOffs.SetItem(report.Host, report.Finding) },
-        VmStatusReported report => v with { Vms = v.Vms.SetItem(report.Vm, report.Seen) },
+        VmStatusReported report => v with
+        {
+            Vms = v.Vms.SetItem(report.Vm, report.Seen),
+            UnusedReplicas = FailoverUndo.Observe(v, report.Vm, report.Seen),
+        },
         VmsDescribed report => WithDescriptions(v, report.Vms),
         DeviceVoteReported report => v with { DeviceVote = report.Vote },
         GuestsListed report => v with { Listed = report },

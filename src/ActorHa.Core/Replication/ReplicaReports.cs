@@ -32,6 +32,7 @@ internal static class ReplicaReports
         return ReplicaSources.Resumed(s, v, vm, r, facts)
             ?? ReplicaSources.ChoiceOverruled(s, vm, r)
             ?? ReplicaSources.Moved(s, v, vm, r, facts)
+            ?? MissingSourceDisks.Follow(s, v, vm, r, facts)
             ?? ReplicaSources.Ended(s, v, vm, r)
             ?? Abandoned(s, v, vm, r, facts)
             ?? UnsentWritesRules.Overwritten(s, v, vm, r, facts)

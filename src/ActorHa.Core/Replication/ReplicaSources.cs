@@ -49,7 +49,7 @@ internal static class ReplicaSources
     {
         var (h, end) = (s.Host(r.Source), r.EndIn(s));
         if (!h.IsLiving) return end?.At is null ? Lost(s, v, vm, r) : null;
-        if (h.Leaving == end is not null) return null;
+        if (end is { LacksDisks: true } || h.Leaving == end is not null) return null;
         var because = h.Leaving ? $"{vm} leaves {r.Source} only with all its data" : $"{vm} may fail over from {r.Source} again";
         return Decision.Record("replica", because, new VmSourceEnded(vm, h.Leaving ? new(h.Joined, IsOrderly: true, null) : null));
     }
@@ -77,7 +77,7 @@ internal static class ReplicaSources
     {
         if (r.Chosen is not { } host || r.Takeover is not null) return null;
         var isOver = s.IsObserving || Presence.HasProcess(s, vm, r.Source) || !s.Config.Hosts.ContainsKey(host);
-        var isSourceNewer = s.Host(r.Source).IsLiving && r.On(host).Outdated is null;
+        var isSourceNewer = !r.IsSourceLost(s) && r.On(host).Outdated is null;
         var failure = isSourceNewer ? ZfsReplicaHosts.FailedTakeover(r, host) : null;
         if (!isOver && failure is null) return null;
         var why = failure is null ? "" : $", which cannot be used: {failure}";

@@ -55,10 +55,12 @@ internal static class ReplicaWarnings
         if (s.Vm(vm) is not { Wanted: true, Active: false, Owner.Host: var owner } state || !s.IsOwned(vm) || owner == r.Source)
             return null;
         if (SourceWait.Lasts(s, v, vm))
-            return $"waits up to {Spans.Of(s.Config.Vms[vm].WaitForHost)} for {r.Source} to come back with its newest data "
-                + $"({DrbdCopies.WayOut(vm, owner.Value)})";
+            return r.EndIn(s) is { LacksDisks: true }
+                ? $"waits for its disks on {r.Source}, whose pool may be missing, and otherwise starts on its replica by itself"
+                : $"waits up to {Spans.Of(s.Config.Vms[vm].WaitForHost)} for {r.Source} to boot with all its writes, "
+                    + "and otherwise starts on its replica by itself";
         // Its takeover waits too, and the start order says so.
-        if (!s.Host(r.Source).IsLiving && StartDependencies.WhyWait(s, vm) is not null) return null;
+        if (r.IsSourceLost(s) && StartDependencies.WhyWait(s, vm) is not null) return null;
         // Accepting a loss would not help.
         if (r.On(owner).Failed is { Step.Action: ReplicationAction.TakeOver } failed && v.SinceLearned(state.Since) >= Grace)
         {
@@ -67,6 +69,11 @@ internal static class ReplicaWarnings
             return $"waits until {owner} can prepare its replica, which is tried again: {failed.Reason}{advice}";
         }
         var isUnderWay = r.StepOf(s, r.Source) is not null && (r.Source == v.Self || v.Peer(r.Source).IsHeard);
-        return isUnderWay || v.SinceLearned(state.Since) < Grace ? null : ZfsReplicaHosts.WhyWait(s, vm, r);
+        if (isUnderWay || v.SinceLearned(state.Since) < Grace) return null;
+
+        // These waits end by themselves, so they offer no loss.
+        if (r.Takeover?.Host == owner) return $"waits while {owner} prepares its replica";
+        var isSourceBack = !r.IsSourceLost(s) && r.Chosen is null && (r.Source == v.Self || v.Peer(r.Source).IsHeard);
+        return isSourceBack ? $"waits for its last writes, which {r.Source} is about to send" : ZfsReplicaHosts.WhyWait(s, vm, r);
     }
 }

@@ -79,6 +79,7 @@ public sealed record VmSourceChanged(VmName Vm, MemberName Host, DateTimeOffset 
         ({ } snapshot, { Ticks: 0 }) => $"{Vm} goes on with the snapshot {snapshot.Name} on {Host}, which has all its writes",
         ({ } snapshot, { } loss) =>
             $"{Vm} goes back to the snapshot {snapshot.Name} on {Host}, and loses at most {Spans.Rounded(loss)} of writes",
+        (null, { Ticks: 0 }) => $"{Vm} has not run on its replica, and goes back to the disks on {Host}, which have all its writes",
         _ => $"{Vm} goes on with the disks on {Host}, and it is not known which writes they lack",
     };
 

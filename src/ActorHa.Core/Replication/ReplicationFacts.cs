@@ -27,7 +27,7 @@ public sealed record ReplicationFacts
     /// <summary>The newest snapshot that all its replicated disks have on this host; null = none.</summary>
     public ReplicaSnapshot? Snapshot { get; init; }
 
-    /// <summary>One of its replicated disks does not exist on this host.</summary>
+    /// <summary>One of its replicated disks does not exist on this host, or its pool is not imported.</summary>
     public bool LacksDisk { get; init; }
 
     /// <summary>It is on this host, whose pool would have no room for a copy of its disks after a failover.</summary>

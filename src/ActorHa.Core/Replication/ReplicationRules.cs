@@ -54,15 +54,24 @@ internal static class ReplicationRules
     private static ReplicationStep? Next(ClusterState s, View v, VmName vm, VmReplication r)
     {
         // These steps only save data, so they wait neither for the host's admission nor for the end of a maintenance.
-        var protection = JobRules.Disabling(s, v, vm, r) ?? KeepingRules.Keeping(s, v, vm, r);
-        if (s.Maintenance is not null || !s.Host(v.Self).IsFit) return protection;
+        var keeping = FailoverUndo.MayGoBack(s, vm) ? null : KeepingRules.Keeping(s, v, vm, r);
+        var protection = JobRules.Disabling(s, v, vm, r) ?? keeping;
+        if (s.Maintenance is not null) return protection;
+        if (!s.Host(v.Self).IsFit) return (MaySendInQuarantine(s, v, r) ? Migration(s, v, vm, r) : null) ?? protection;
+
         var data = v.Self == r.Source ? Migration(s, v, vm, r) ?? TakingBack(s, v, vm, r) : Takeover(s, v, vm, r);
         return data ?? protection ?? JobRules.Enabling(s, v, vm, r) ?? LastRun(s, v, vm, r) ?? KeepingRules.Discarding(s, v, r);
     }
 
+    /// <summary>A source in quarantine is not admitted for a long time, and a VM waits for its last writes.</summary>
+    private static bool MaySendInQuarantine(ClusterState s, View v, VmReplication r) =>
+        v.Self == r.Source
+        && s.IsQuarantined(s.Host(v.Self))
+        && PowerOffLifetime.IsOver(s, v, v.Self);
+
     private static ReplicationStep? Migration(ClusterState s, View v, VmName vm, VmReplication r)
     {
-        if (r.Takeover is not null || r.Chosen is not null) return null;
+        if (r.Takeover is not null || r.Chosen is not null || r.IsSourceLost(s)) return null;
         if (s.Vm(vm).Owner is not { Host: var owner } || owner == v.Self) return null;
         // Somebody else has moved the configuration, and its new home has yet to say how.
         if (ReplicaReports.FactsSince(v, vm, r.Changed)?.Home is { } home && home != v.Self) return null;
@@ -133,7 +142,7 @@ internal static class ReplicationRules
         Migrate => s.PhaseOf(vm) == VmPhase.Active || v.SinceLearned(failed.Index) > OfferAgainAfter,
         TakeOver when v.Self == r.Source => s.PhaseOf(vm) == VmPhase.Active,
         TakeOver when v.Self == r.Chosen => false,
-        TakeOver => s.Host(r.Source).IsLiving || (!s.Owns(v.Self, vm) && v.SinceLearned(failed.Index) > OfferAgainAfter),
+        TakeOver => !r.IsSourceLost(s) || (!s.Owns(v.Self, vm) && v.SinceLearned(failed.Index) > OfferAgainAfter),
         Send => !s.IsGoingDown(v.Self),
         _ => ReplicaReports.FactsSince(v, vm, r.Changed)?.Home is not null && Next(s, v, vm, r) is null,
     };

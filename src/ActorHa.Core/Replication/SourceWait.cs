@@ -1,26 +1,77 @@
+using System.Collections.Immutable;
+
 namespace ActorHa.Core;
 
-/// <summary><c>wait-for-host</c>: a replicated VM gives its lost source time to come back with all writes.</summary>
+/// <summary>
+/// <c>wait-for-host</c>: a replicated VM gives its lost source time to come back with all writes. That time counts from the last return of
+/// the source's power, or from its proof if it gets none.
+/// </summary>
 internal static class SourceWait
 {
-    /// <summary>Whether the VM still waits.</summary>
-    public static bool Lasts(ClusterState s, View v, VmName vm) =>
-        s.Vm(vm) is { Replication: { } r, Wanted: true }
-        && r.EndIn(s) is { At: not null, IsOrderly: false } end
-        && r.ChosenIn(s) is null
-        && r.CompleteIn(s) is null
-        && v.SinceLearned(end.Index) < s.Config.Vms[vm].WaitForHost
-        && MayBoot(s, v, r.Source);
+    /// <summary>For so long after the proof, the VM also waits for the power itself, and any return of it begins the wait again.</summary>
+    private static readonly TimeSpan PowerWithin = TimeSpan.FromMinutes(3);
 
-    /// <summary>Whether the meter of a fenced host's plug could end a VM's wait for that host.</summary>
+    /// <summary>A host may import its pool some time after its agent has started.</summary>
+    private static readonly TimeSpan PoolWithin = TimeSpan.FromMinutes(1);
+
+    /// <summary>Whether the VM still waits.</summary>
+    public static bool Lasts(ClusterState s, View v, VmName vm)
+    {
+        if (s.Vm(vm) is not { Replication: { } r, Wanted: true }) return false;
+        if (r.EndIn(s) is not { At: not null, IsOrderly: false } end) return false;
+        if (r.ChosenIn(s) is not null || r.CompleteIn(s) is not null) return false;
+
+        var wait = s.Config.Vms[vm].WaitForHost;
+        var sinceEnd = v.SinceLearned(end.Index);
+        if (end.LacksDisks) return sinceEnd < wait || sinceEnd < PoolWithin;
+        if (wait == TimeSpan.Zero || StaysOff(s, s.Host(r.Source))) return false;
+        if (sinceEnd < wait || SincePowerOn(v, r.Source, end) < wait) return true;
+        if (sinceEnd < PowerWithin && IsPowerOwed(s, r.Source)) return true;
+
+        // Only the VM's owner ends the wait. Another member may not read the device, so it assumes the longest one.
+        var hasReturnedLately = !s.Owns(v.Self, vm) || v.Now - v.Peer(r.Source).PowerBackAt < wait;
+        return hasReturnedLately && sinceEnd < PowerWithin + wait;
+    }
+
+    /// <summary>Whether a fence of this host would be followed by a boot for which the VM waits.</summary>
+    public static bool WouldFollowAFence(ClusterState s, VmName vm, MemberName host) =>
+        s.Vm(vm) is { Wanted: true, Replication: { } r }
+        && r.Source == host
+        && s.Config.Vms[vm].WaitForHost > TimeSpan.Zero
+        && !s.Config.Hosts[host].Fencing.IsEmpty
+        && s.Host(host) is { Leaving: false } h
+        && !s.IsQuarantined(h);
+
+    /// <summary>Whether the meter of a fenced host's plug could prolong a VM's wait for that host.</summary>
     public static bool NeedsReadingsOf(ClusterState s, MemberName host) =>
         HardwareRules.SmartPlugLevel(s.Config, host) is not null
         && s.Config.Vms.Any(vm => vm.Value.WaitForHost > TimeSpan.Zero && s.Vm(vm.Key).Replication?.Source == host && s.IsOwned(vm.Key));
 
-    private static bool MayBoot(ClusterState s, View v, MemberName host)
+    /// <summary>See <see cref="View.PoweredOn"/>.</summary>
+    public static ImmutableSortedDictionary<MemberName, long> Learn(
+        ImmutableSortedDictionary<MemberName, long> known, ClusterState before, ClusterState after)
     {
-        var h = s.Host(host);
-        var staysOff = h.SwitchedOff is not null && s.IsQuarantined(h);
-        return !staysOff && !v.Peer(host).DrawsNoPower;
+        foreach (var (host, h) in before.Hosts)
+            if (h.PowerOn is { } order && after.Host(host) is { PowerOn: null } && !IsPowerOwed(after, host))
+                known = known.SetItem(host, order.Index);
+        return known;
     }
+
+    /// <summary>
+    /// The fence that puts a host into quarantine is still followed by one boot. A host that fails again and again while it sends would
+    /// otherwise keep its VMs down for ever.
+    /// </summary>
+    private static bool StaysOff(ClusterState s, HostState h) => h.SwitchedOff is not null && h.Fences > s.Config.Policies.MaxFences;
+
+    private static bool IsPowerOwed(ClusterState s, MemberName host) => s.Host(host) switch
+    {
+        { PowerOn: not null } => true,
+        { SwitchedOff: { } off } => !off.ByOperator,
+        { Cut: { IsUndone: false, Found: not Power.Off } } => true,
+        _ => false,
+    };
+
+    /// <summary>Null if the host has not been powered on since that end.</summary>
+    private static TimeSpan? SincePowerOn(View v, MemberName host, SourceEnd end) =>
+        v.PoweredOn.TryGetValue(host, out var order) && order > end.Index ? v.SinceLearned(order) : null;
 }

@@ -52,6 +52,9 @@ public sealed record VmReplication(MemberName Source, long Since)
     /// <summary>How the source's newest boot has ended or is ending; null = that is not recorded.</summary>
     public SourceEnd? EndIn(ClusterState s) => End?.Incarnation == s.Host(Source).Joined ? End : null;
 
+    /// <summary>Whether the source cannot send the data: its boot is over, or it runs without the disks.</summary>
+    internal bool IsSourceLost(ClusterState s) => !s.Host(Source).IsLiving || EndIn(s) is { LacksDisks: true };
+
     /// <summary>The replica that has every write; null = none is known to.</summary>
     public CompleteReplica? CompleteIn(ClusterState s) =>
         Complete is { } replica && replica.Index > Since && replica.Incarnation == s.Host(Source).Joined ? replica : null;
@@ -100,6 +103,10 @@ public sealed record SourceEnd(Incarnation Incarnation, bool IsOrderly, DateTime
     /// <summary>Since when it was silent before its proof; null = that is not recorded.</summary>
     [Since("0.5.0")]
     public SourceSilence? Silence { get; init; }
+
+    /// <summary>The boot goes on, but has not had the VM's disks since <see cref="At"/>.</summary>
+    [Since("0.9.0")]
+    public bool LacksDisks { get; init; }
 }
 
 /// <summary>What one member knows of a source's last sign of life. It informs an operator, and decides nothing.</summary>

@@ -17,7 +17,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     private readonly SignsOfLife _signs = new(started);
     private readonly PeerQueries _queries = new();
     private readonly OffReadings _offReadings = new();
-    private readonly NoLoadReadings _noLoadReadings = new();
+    private readonly LoadReadings _loadReadings = new();
 
     // The peer according to the journal.
     private bool _isHost = isHost;
@@ -111,7 +111,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     {
         _queries.OnPowerRead(power, now);
         _offReadings.Add(power, now, LastResponse, _timers.Settle);
-        _noLoadReadings.Add(power, LastResponse);
+        _loadReadings.Add(power, LastResponse);
     }
 
     private bool IsStalled(BeatHeard? beat) => beat?.DecisionLoopAge > _timers.MindTimeout;
@@ -214,7 +214,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
             Power = power?.Power ?? Power.Unknown,
             IsPowerOld = power is not null && _queries.IsPowerOld,
             OffSince = _offReadings.Since(now, LastResponse),
-            DrawsNoPower = _noLoadReadings.AreEnough(now, LastResponse),
+            PowerBackAt = _loadReadings.PowerBackAt,
             ConfigNumber = _lastValidBeat?.ConfigNumber ?? 0,
             JournalPosition = _lastValidBeat?.JournalPosition ?? 0,
         };
@@ -239,7 +239,8 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
             return isDenied ? Verdict.Contradiction : Verdict.AgentSilent;
         }
         if (!asked) return Verdict.Looking;
-        if (power is Power.Off or Power.NoLoad) return Verdict.PoweredOff;
+        var drawsNoPower = power == Power.NoLoad && _loadReadings.ShowNoPower(LastResponse);
+        if (power == Power.Off || drawsNoPower) return Verdict.PoweredOff;
         return silence >= _timers.SuspectAfter - _timers.Challenge ? Verdict.Silent : Verdict.Looking;
     }
 

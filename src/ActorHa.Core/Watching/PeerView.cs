@@ -29,9 +29,6 @@ public sealed record PeerView
     /// <summary>That reading may be half a minute old, because the power of a host that is proven off is read seldom.</summary>
     public bool IsPowerOld { get; init; }
 
-    /// <summary>Its plug has shown no load on a closed relay for <see cref="NoLoadReadings.Enough"/>. That proves nothing.</summary>
-    public bool DrawsNoPower { get; init; }
-
     /// <summary>Configuration that it decides by.</summary>
     public long ConfigNumber { get; init; }
 
@@ -59,6 +56,9 @@ public sealed record PeerView
 
     /// <summary>Since when its fence device has read "off" without a break; null = it has not.</summary>
     public Instant? OffSince { get; init; }
+
+    /// <summary>When its fence device last read "on" after any other answer, so that a boot may have begun; null = never.</summary>
+    public Instant? PowerBackAt { get; init; }
 
     /// <summary>When it became reachable again, after probes had failed for <see cref="Timers.SuspectAfter"/>; null = never.</summary>
     public Instant? ReachedAt { get; init; }
@@ -88,7 +88,6 @@ public sealed record PeerView
         && EverHeard == other.EverHeard
         && Power == other.Power
         && IsPowerOld == other.IsPowerOld
-        && DrawsNoPower == other.DrawsNoPower
         && ConfigNumber == other.ConfigNumber
         && JournalPosition == other.JournalPosition
         && EchoPosition == other.EchoPosition
@@ -96,6 +95,7 @@ public sealed record PeerView
         && BootLearnedAt == other.BootLearnedAt
         && ReachedAt == other.ReachedAt
         && OffSince == other.OffSince
+        && PowerBackAt == other.PowerBackAt
         && Evidence == other.Evidence;
 }
 
@@ -114,7 +114,7 @@ public enum Verdict
     /// <summary>Heartbeats are missing; the host is being probed and its power state read.</summary>
     Looking,
 
-    /// <summary>No heartbeats, no probe responses, and the device reports power off.</summary>
+    /// <summary>No heartbeats, no probe responses, and the device reports power off, or has measured no load for 15 s.</summary>
     PoweredOff,
 
     /// <summary>No heartbeats for the suspicion time, and no probe responses; the power is on or unknown.</summary>

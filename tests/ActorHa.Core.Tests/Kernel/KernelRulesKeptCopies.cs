@@ -10,6 +10,7 @@ public sealed partial class KernelRules
     {
         var c = TakenOver();
         c.Settle();
+        c = c.And(new VmActive(Mail, c.State.Vm(Mail).Epoch, Pid: 1));
         c = c.And(new VmReplicaReported(Mail, B, new(I(1), ReplicaUse.None, null, null), []));
         return c.And(Joins(A, 2), Admits(A, 2), new HostReported(A, I(2), [])).Sees(A, Verdict.Alive);
     }

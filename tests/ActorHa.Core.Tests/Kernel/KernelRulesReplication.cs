@@ -55,6 +55,19 @@ public sealed partial class KernelRules
     }
 
     [Theory]
+    [InlineData(VmCondition.StartFailed, true)]
+    [InlineData(VmCondition.Running, false)]
+    [InlineData(VmCondition.Ended, false)]
+    [InlineData(VmCondition.Unknown, false)]
+    public void Rule_25_a_failover_can_be_undone_only_while_its_guest_is_known_not_to_have_run(VmCondition seen, bool isUndoable)
+    {
+        var c = TakenOver();
+        c.Settle();
+        var report = new VmStatusReported(Mail, c.View.Vms[Mail] with { Condition = seen });
+        Assert.Equal(isUndoable, new LocalReports().Apply(report, c.State, c.View, c.View.Now).UnusedReplicas.ContainsKey(Mail));
+    }
+
+    [Theory]
     [InlineData("too old")]
     [InlineData("no common snapshot")]
     [InlineData("mixed")]

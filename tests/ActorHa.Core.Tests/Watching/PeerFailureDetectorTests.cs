@@ -117,7 +117,7 @@ public sealed class PeerFailureDetectorTests
 
     [Theory]
     [InlineData(false, Power.Off, Verdict.PoweredOff)]
-    [InlineData(false, Power.NoLoad, Verdict.PoweredOff)]
+    [InlineData(false, Power.NoLoad, Verdict.Silent)]
     [InlineData(false, Power.On, Verdict.Silent)]
     [InlineData(false, Power.Unknown, Verdict.Silent)]
     [InlineData(false, Power.Standby, Verdict.Silent)]

@@ -15,7 +15,6 @@ public sealed class PeerViewTests
         Direct = true,
         Power = Power.On,
         IsPowerOld = true,
-        DrawsNoPower = true,
         ConfigNumber = 3,
         AnsweredAt = new Instant(4),
         JournalPosition = 5,
@@ -24,6 +23,7 @@ public sealed class PeerViewTests
         BootLearnedAt = new Instant(7),
         ReachedAt = new Instant(8),
         OffSince = new Instant(9),
+        PowerBackAt = new Instant(10),
     };
 
     /// <summary>Any other field that a later version adds reaches the decision loop at once.</summary>

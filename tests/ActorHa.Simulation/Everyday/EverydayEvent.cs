@@ -22,7 +22,8 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     private const string LongDrop = "a link drops for 30 s";
 
     // The times that the manual states, in seconds. They are not read from the product, so that a changed timer fails the table.
-    private const int NoLoadEndsTheWait = 15;
+    private const int LosesNothingWithin = 120;
+    private const int ReplicaStartsWithin = 240;
     private const int IsolationLimit = 120;
     private const int WatchdogTimeout = 10;
     private const int SurvivesWithoutMajority = 60;
@@ -265,8 +266,8 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
         const string Dips = "has a dip in its supply";
         yield return Failure("a host crashes and reboots", "crashes and reboots", controls => controls.Crash(host));
         yield return Failure(Hang, "hangs", controls => controls.Machine(host).Freeze(kernelLives: false));
-        foreach (var seconds in (int[])[30, 600])
-            yield return WithoutSupply(PulledCord, "loses its cord", seconds) with { StartsWithin = site.HasReplicas ? 35 : null };
+        yield return WithoutSupply(PulledCord, "loses its cord", 30);
+        yield return WithoutSupply(PulledCord, "loses its cord", 600) with { StartsWithin = site.HasReplicas ? ReplicaStartsWithin : null };
         foreach (var seconds in (int[])[1, 5]) yield return WithoutSupply("one host's supply dips for up to 5 s", Dips, seconds);
         if (site.HasReplicas)
         {
@@ -277,6 +278,13 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
                 controls.Machine(host).Freeze(kernelLives: false);
             });
             yield return quickBoot with { StartsWithin = 120 };
+            foreach (var seconds in (int[])[30, 60, LosesNothingWithin])
+                yield return Failure(
+                    "a host has no power for up to 2 min, and boots in 40 s", $"has no power for {seconds} s, and boots in 40 s", controls =>
+                    {
+                        controls.Machine(host).BootTime = TimeSpan.FromSeconds(40);
+                        PullCord(controls, host, seconds);
+                    });
         }
 
         // The result depends on the second in which the power returns. The first host has more to lose, so it gets each of them.
@@ -288,12 +296,12 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
             controls.World.Corosync.IsQDeviceDead = true;
             controls.Crash(host);
         });
-        yield return withoutVote with { MayPay = Prices.Fence | Prices.Loss | Prices.StaysOff, HasSecondFault = true };
+        yield return withoutVote with { MayPay = Prices.Fence | Prices.StaysOff, HasSecondFault = true };
 
         EverydayEvent WithoutSupply(string group, string what, int seconds) =>
             Failure(group, $"{what} for {seconds} s", controls => PullCord(controls, host, seconds)) with
             {
-                MayPay = seconds > NoLoadEndsTheWait ? Prices.Fence | Prices.Loss : Prices.Fence,
+                MayPay = seconds > LosesNothingWithin ? Prices.Fence | Prices.Loss : Prices.Fence,
             };
 
         EverydayEvent Failure(string group, string what, Action<SiteControls> play) =>

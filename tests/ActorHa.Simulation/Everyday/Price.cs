@@ -27,7 +27,7 @@ public enum Prices
     /// <summary>The outlet of a host that was shut down cleanly is cut. The host boots late, but it must boot.</summary>
     OffUntilTheOthersBoot = 32,
 
-    /// <summary>A host draws no power for over 15 s, or is not back within the time for which its replicated guests wait.</summary>
+    /// <summary>A host is not back within the time for which its replicated guests wait.</summary>
     Loss = 64,
 }
 
@@ -53,13 +53,12 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
             (c, harm) => MayPay(c, Prices.Fence) && IsOfOneFailover(c, harm)),
         new(
             "wait",
-            "A replicated guest waits up to 3 min for its fenced host to boot, because it then loses no write. It restarts, and is back "
-            + "no sooner than that host.",
+            "A replicated guest waits up to 3 min from the power-on for its fenced host to boot, because it then loses no write. It "
+            + "restarts, and is back no sooner than that host.",
             (c, harm) => MayPay(c, Prices.Fence) && c.Site.HasReplicas && IsOfTheWait(c, harm)),
         new(
             "loss",
-            "If its host draws no power for over 15 s, or is not back within those 3 min, a guest starts on its replica. It loses the "
-            + "writes since the last run of its job.",
+            "If its host is not back within those 3 min, a guest starts on its replica. It loses the writes since the last run of its job.",
             (c, harm) => MayPay(c, Prices.Loss) && IsOfOneLoss(c, harm)),
         new(
             "no room",

@@ -76,6 +76,25 @@ internal static class ReplicationFaults
             s.Meanwhile(s.Pick(it.Jobs).Target.Machine.CannotStart, it.Vm);
             s.PowerOff(it.Home);
         }),
+        Kind("the first start on a replica fails, and the old host returns", (s, it) =>
+        {
+            var first = it.Home;
+            s.PowerOff(first);
+            s.When(() => it.Home != first, () =>
+            {
+                s.Meanwhile(it.Home.Machine.CannotStart, it.Vm);
+                s.After(s.UpTo(10), first.Machine.PowerOn);
+            }, tries: 12_000);
+        }),
+        Kind("the source returns without its pool", (s, it) =>
+        {
+            var machine = it.Home.Machine;
+            s.PowerOff(it.Home);
+            machine.LacksPool = true;
+            s.After(s.UpTo(4), machine.PowerOn);
+            if (s.OneIn(2)) s.After(s.UpTo(90), () => machine.LacksPool = false);
+            s.AtTheEnd(() => machine.LacksPool = false);
+        }),
         Kind("a host returns alone with old cluster files", ReturnWithOldFiles),
         Kind("people fail over by hand under maintenance", (s, it) =>
         {

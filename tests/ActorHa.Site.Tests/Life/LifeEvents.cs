@@ -168,7 +168,7 @@ internal sealed class LifeEvents(
         foreach (var member in Members.Except([late])) await SetCordAsync(member, isIn: true);
         await WaitAsync(90);
         await SetCordAsync(late, isIn: true);
-        return new(SiteFiles.Vms, IsSudden: true);
+        return new(SiteFiles.Vms);
     }
 
     /// <summary>With the commands that docs/operate.md gives for one UPS.</summary>
@@ -227,7 +227,10 @@ internal sealed class LifeEvents(
         return EventPrice.Nothing;
     }
 
-    /// <summary>One host hangs as often as <c>max-fences</c> allows, and must then stay off until it is released.</summary>
+    /// <summary>
+    /// One host hangs as often as <c>max-fences</c> allows, and then gets no guests until it is released. It is powered on only to send
+    /// the last writes of replicated guests.
+    /// </summary>
     private async Task<EventPrice> QuarantineAsync()
     {
         const int maxFences = 3;
@@ -246,12 +249,12 @@ internal sealed class LifeEvents(
         await _lab.FreezeAsync(name);
         await AwaitFailoverAsync(name);
         await WaitAsync(20);
-        Assert.False((await _lab.StatusAsync())[name].Power, $"{name} was powered on in quarantine");
+        Assert.Equal(reference.WaitsForHost, (await _lab.StatusAsync())[name].Power);
         var (code, text) = await Console.TryAsync(other, "status");
         Assert.Equal(Cli.ExitCodes.NeedsAttention, code);
         Assert.Contains($"actorha host release {name}", text.ReplaceLineEndings(" "));
         await Console.RunAsync(other, $"host release {name}");
-        return new(restarts, IsSudden: true);
+        return new(restarts);
     }
 
     private async Task<EventPrice> HangAsync()

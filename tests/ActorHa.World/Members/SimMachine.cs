@@ -79,6 +79,9 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     /// <summary>The storage with all disks is not there, as this host sees it.</summary>
     public bool StorageMissing { get; set; }
 
+    /// <summary>Its ZFS pool is not imported. The volumes keep their contents.</summary>
+    public bool LacksPool { get; set; }
+
     /// <summary>VMs whose newest failure here was that their disk was missing: nobody has to start them once it is there.</summary>
     public HashSet<VmName> WaitForDisk { get; } = [];
 
@@ -104,7 +107,11 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     public bool IsGone { get; set; }
 
     /// <summary>Whether a VM's disk is missing here.</summary>
-    public bool Lacks(VmName vm) => StorageMissing || CannotStart.Contains(vm) || world.Guests.DiskErrors.Contains(name);
+    public bool Lacks(VmName vm) =>
+        StorageMissing
+        || CannotStart.Contains(vm)
+        || world.Guests.DiskErrors.Contains(name)
+        || (LacksPool && SimReplication.Of(world, vm) is not null);
 
     /// <summary>Plugs it in and boots it.</summary>
     public void PowerOn()

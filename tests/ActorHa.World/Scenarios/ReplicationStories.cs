@@ -17,6 +17,7 @@ internal static class ReplicationStories
             case "move-file": zfs.Replicate(Mail).MoveByHand(w.Member); break;
             case "no-receive": zfs.Replicate(Mail).FailsAfter = 0; break;
             case "no-rollback": zfs.RefusingRollbacks.Add(w.Member); break;
+            case "pool": w.Member.Machine.LacksPool = w.Is(2, "missing", "there"); break;
             case "old-files": zfs.Files.Outweigh(w.Member); break;
             case "expect" when zfs.Guests is [var mail, ..] && IsMet(world, w, mail) is { } isMet: w.Expect(isMet); break;
             default: return false;

@@ -112,7 +112,7 @@ public sealed class SimReplication
     internal void RollBackByHand(SimMember host)
     {
         var pool = PoolOf(host);
-        if (host != Home || IsLocked || pool.Hold is not null) return;
+        if (host != Home || IsLocked || pool.Hold is not null || host.Machine.LacksPool) return;
         _world.Audit.Choices.Overruled(Vm);
         Write(host);
         for (var disk = 0; disk < 2; disk++) pool.Disks[disk] = pool.Disks[disk] is { } volume ? volume with { Snapshots = [] } : null;
@@ -143,6 +143,7 @@ public sealed class SimReplication
     {
         if (source != Home || Jobs.Find(job => job.Target == target) is not { } job || FailsAfter is not null || !Reaches(source, target))
             return false;
+        if (!HavePools(source, target)) return false;
         var snapshot = SnapshotNow(job);
         for (var disk = 0; disk < 2; disk++)
         {
@@ -190,6 +191,8 @@ public sealed class SimReplication
     /// <summary>A host has done one part of a step, after which a fault may interrupt it.</summary>
     internal void Stepped(SimMember host, string part) => _world.Stepped(host, StepKind.Task, part);
 
+    private static bool HavePools(SimMember from, SimMember to) => !from.Machine.LacksPool && !to.Machine.LacksPool;
+
     internal bool Reaches(SimMember from, SimMember to) => to.Machine is { Runs: true, Booted: true } && _world.Network.Linked(from, to);
 
     /// <summary>Runs a job. It says nothing if its host is lost meanwhile.</summary>
@@ -211,7 +214,7 @@ public sealed class SimReplication
 
         string? WhyNotSent(int disk)
         {
-            if (sent[disk] is not { } volume) return "a volume does not exist";
+            if (sent[disk] is not { } volume || !HavePools(source, target)) return "a volume does not exist";
             if (!Reaches(source, target) || FailsAfter == disk) return "the connection is broken";
             if (IsRefused(target, disk, volume)) return "the dataset is busy";
             return Receive(target, disk, volume, isByPeople) ? null : "out of space";

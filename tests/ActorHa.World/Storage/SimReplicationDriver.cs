@@ -15,15 +15,17 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
     {
         Home = replication.Home.Name,
         Jobs = [.. replication.Jobs.Select(Describe)],
-        Snapshot = _pool.Common,
+        Snapshot = host.Machine.LacksPool ? null : _pool.Common,
         Kept = [.. _pool.Kept.Keys.Select(name => new KeptCopy(name, new([$"kept-{name}"]), 1))],
-        LacksDisk = _pool.Disks.Contains(null),
+        LacksDisk = host.Machine.LacksPool || _pool.Disks.Contains(null),
         LacksRoom = replication.Zfs.LacksRoom(host, _pool),
     };
 
     public void Execute(ReplicationStep step, Action<ReplicationAnswer> answer) => Then(Moment, () =>
     {
-        if (step.Action == ReplicationAction.TakeOver) TakeOver(step, answer);
+        if (host.Machine.LacksPool && step.Action is not (ReplicationAction.DisableJobs or ReplicationAction.EnableJobs))
+            answer(new("the pool is not imported"));
+        else if (step.Action == ReplicationAction.TakeOver) TakeOver(step, answer);
         else if (step.Action == ReplicationAction.Migrate) Migrate(step, answer);
         else if (step.Action == ReplicationAction.Send) Send(step, answer);
         else if (step.Action == ReplicationAction.Keep) Keep(step, answer);

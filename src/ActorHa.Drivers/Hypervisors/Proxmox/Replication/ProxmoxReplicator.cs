@@ -114,7 +114,7 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
             Immovable = vm.Immovable,
             Jobs = _pve.Jobs.Of(vm),
             Snapshot = vm.CommonSnapshot(_zfs),
-            LacksDisk = vm.Disks.Exists(disk => _zfs.Find(disk.Pool) is not null && disk.In(_zfs) is null),
+            LacksDisk = vm.Disks.Exists(disk => disk.In(_zfs) is null),
             Kept = _kept.Of(vm),
             LacksRoomForCopy = _kept.LacksRoomForCopy(vm),
             LacksRoom = _poolSpace.IsLacking(vm),
