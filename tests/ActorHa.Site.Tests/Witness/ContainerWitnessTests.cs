@@ -70,6 +70,17 @@ public sealed class ContainerWitnessTests(ITestOutputHelper output) : IAsyncLife
         await LeaveAsync();
     }
 
+    /// <summary>The flags are those of QEMU's processor kvm64.</summary>
+    [PackageFact(NeedsImage = true)]
+    public async Task The_container_names_what_an_old_processor_lacks()
+    {
+        var cpuinfo = $"{_store}/cpuinfo";
+        await File.WriteAllTextAsync(cpuinfo, "processor\t: 0\nflags\t\t: fpu cx8 cmov mmx fxsr sse sse2 syscall nx lm pni cx16\n");
+        var refusal = await Witness.RefusedAsync($"--network host -v {cpuinfo}:/proc/cpuinfo:ro");
+        Assert.Contains("lacks: ssse3 sse4_1 sse4_2 popcnt", refusal);
+        Assert.Contains("x86-64-v2-AES", refusal);
+    }
+
     private static string RunCommandIn(string printed) => Regex.Match(printed, "docker run.*\n.*").Value;
 
     private static string RemoveCommandIn(string printed) => Regex.Match(printed, "(?<=docker )rm .*").Value;
