@@ -74,6 +74,29 @@ public sealed class IpmiSessionTests
         Assert.Equal(orders.Length, bmc.Logins);
     }
 
+    [NeedsFact("ipmitool", root: true)]
+    public async Task A_slow_step_of_the_login_is_waited_for()
+    {
+        using var bmc = new ScriptedBmc { ProofDelay = TimeSpan.FromSeconds(2.5) };
+        var check = await Driver(bmc).CheckAsync([], Generous, default);
+        Assert.True(check.Ready, check.Detail);
+        Assert.Equal(1, bmc.Logins);
+    }
+
+    [NeedsFact("ipmitool", root: true)]
+    public async Task A_proof_that_comes_too_late_is_no_wrong_password_and_begins_no_pause()
+    {
+        using var bmc = new ScriptedBmc { IsFirstProofLate = true };
+        var options = IpmiOptions.Parse(bmc.Config.Options) with { Timeout = TimeSpan.FromSeconds(4) };
+        var driver = new IpmiBmc(options, "127.0.0.1", ScriptedBmc.Password, _time);
+        var fault = await driver.WhyNoAnswerAsync(TimeSpan.Zero, default);
+        Assert.NotNull(fault);
+        Assert.False(fault.MayBePassword, fault.Why);
+        Assert.Contains("increase the device's timeout", fault.Why);
+        bmc.IsFirstProofLate = false;
+        Assert.Equal(Power.On, (await driver.ReadAsync(Generous, default)).Power);
+    }
+
     /// <summary>Some builds of OpenBMC refuse the command (openbmc issue 3854).</summary>
     [NeedsFact("ipmitool", root: true)]
     public async Task A_bmc_that_refuses_the_guid_command_counts_like_one_without_a_guid()

@@ -95,6 +95,25 @@ public sealed class RedfishTests
         Assert.Equal(result, await bench.OffAsync());
     }
 
+    [Theory]
+    [InlineData(null, "HTTP 403 The request has failed: InsufficientPrivilege.")]
+    [InlineData("MessageId", "HTTP 403 Base.1.19.InsufficientPrivilege")]
+    [InlineData("MessageID", "HTTP 403 Base.1.19.InsufficientPrivilege")]
+    public async Task A_refusal_shows_its_reason_also_if_the_bmc_sends_only_a_message_id(string? key, string reason)
+    {
+        await using var bench = new HttpDeviceBench("redfish");
+        (bench.Bmc.OnlyMessageKey, bench.Bmc.StatusOfCommands) = (key, 403);
+        Assert.EndsWith(reason, (await bench.Driver.ForceOffAsync(bench.Driver.Stamp(), TimeSpan.Zero, default)).Detail);
+    }
+
+    [Fact]
+    public async Task A_message_id_is_shown_with_its_arguments()
+    {
+        await using var bench = new HttpDeviceBench("redfish");
+        (bench.Bmc.OnlyMessageKey, bench.Bmc.StatusIfAlready) = ("MessageID", 400);
+        Assert.EndsWith("InvalidOperationForSystemState: On", (await bench.Driver.PowerOnAsync(TimeSpan.Zero, default)).Detail);
+    }
+
     [Fact]
     public async Task One_session_is_reused_renewed_when_it_has_ended_and_closed_at_the_end()
     {

@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Tests.Fencing;
 
 /// <summary>
 /// A BMC for the real ipmitool that counts logins, and has oddities which ipmi_sim lacks. It speaks RMCP+ with cipher suite 17, as in
-/// section 13 of the IPMI 2.0 specification, and serves one session at a time.
+/// section 13 of the IPMI 2.0 specification, and serves one session at a time. ipmitool's <c>lanplus.c</c> verifies each answer.
 /// </summary>
 internal sealed class ScriptedBmc : IDisposable
 {
@@ -23,7 +23,8 @@ internal sealed class ScriptedBmc : IDisposable
 
     private readonly UdpClient _udp = new(new IPEndPoint(IPAddress.Loopback, 0));
     private byte[] _clientId = [], _clientRandom = [], _sessionKey = [];
-    private int _sequence;
+    private byte[] _firstProof = [];
+    private int _sequence, _sessionsOfClient;
 
     public ScriptedBmc() => _ = Task.Run(ServeAsync);
 
@@ -34,6 +35,12 @@ internal sealed class ScriptedBmc : IDisposable
     public byte[]? StatusAnswer { get; init; }
 
     public bool AnswersLogout { get; init; } = true;
+
+    /// <summary>How long it needs for its proof of the password, the answer to RAKP 1.</summary>
+    public TimeSpan ProofDelay { get; init; }
+
+    /// <summary>It holds its first proof for a client back, and sends that in answer to the second attempt.</summary>
+    public bool IsFirstProofLate { get; set; }
 
     /// <summary>The password that it has for the user now.</summary>
     public string AcceptedPassword { get; set; } = Password;
@@ -69,22 +76,29 @@ internal sealed class ScriptedBmc : IDisposable
         while (true)
         {
             var packet = await _udp.ReceiveAsync();
-            if (Answer(packet.Buffer) is { } answer) await _udp.SendAsync((byte[])[6, 0, 0xff, 7, .. answer], packet.RemoteEndPoint);
+            if (Answer(packet.Buffer) is not { } answer) continue;
+            if (answer[1] == Rakp1 + 1) await Task.Delay(ProofDelay);
+            await _udp.SendAsync((byte[])[6, 0, 0xff, 7, .. answer], packet.RemoteEndPoint);
         }
     }
 
     private byte[]? Answer(byte[] packet)
     {
         // Get Channel Authentication Capabilities comes in the format of IPMI 1.5.
-        if (packet[4] == 0) return [.. new byte[9], 16, .. Reply(packet[14..], [0, 1, 0x80, 4, 2, 0, 0, 0, 0])];
+        if (packet[4] == 0)
+        {
+            _sessionsOfClient = 0;
+            return [.. new byte[9], 16, .. Reply(packet[14..], [0, 1, 0x80, 4, 2, 0, 0, 0, 0])];
+        }
         var body = packet[16..(16 + BitConverter.ToUInt16(packet, 14))];
         switch (packet[5] & 0x3f)
         {
             case OpenSession:
                 (_clientId, _sequence) = (body[4..8], 0);
+                _sessionsOfClient++;
                 return Plain(OpenSession + 1, [body[0], 0, 3, 0, .. _clientId, 1, 0, 0, 0, .. body[8..32]]);
             case Rakp1:
-                return LogIn(body);
+                return IsFirstProofLate ? Late(LogIn(body)) : LogIn(body);
             case Rakp3:
                 var check = Mac(_sessionKey, [.. _clientRandom, .. body[4..8], .. Zeros])[..16];
                 return Plain(Rakp3 + 1, [body[0], body[1], 0, 0, .. _clientId, .. check]);
@@ -93,6 +107,13 @@ internal sealed class ScriptedBmc : IDisposable
             default:
                 return null;
         }
+    }
+
+    private byte[]? Late(byte[] proof)
+    {
+        if (_sessionsOfClient > 1) return _firstProof;
+        _firstProof = proof;
+        return null;
     }
 
     private byte[] LogIn(byte[] body)

@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Tests.Fencing;
 
 /// <summary>
 /// BMCs and smart plugs that need seconds for each answer, with the default timeouts. The driver's clock moves only while the device
-/// works on a request, so no test waits.
+/// works on a request, so the tests need not wait.
 /// </summary>
 public sealed class SlowHttpDeviceTests
 {
@@ -134,6 +134,16 @@ public sealed class SlowHttpDeviceTests
         _time.Advance(RedfishTimeout);
         await Task.WhenAll(reading, off).WaitAsync(TimeSpan.FromMinutes(2));
         Assert.Equal((Power.Unknown, SwitchResult.Unanswered), ((await reading).Power, (await off).Result));
+    }
+
+    /// <summary>This test does wait, because a limit of HttpClient's own would run on the real clock.</summary>
+    [Fact]
+    public async Task A_slow_TLS_handshake_has_the_whole_timeout()
+    {
+        await using var bench = Slow("redfish", 0);
+        bench.Device.HandshakeDelay = TimeSpan.FromSeconds(6);
+        var check = await bench.Driver.CheckAsync([], Patience, default);
+        Assert.True(check.Ready, check.Detail);
     }
 
     [Fact]

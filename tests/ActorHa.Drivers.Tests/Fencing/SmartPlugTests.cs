@@ -57,7 +57,8 @@ public sealed class SmartPlugTests
     [InlineData("tasmota", "Rule1", """{ "State": "ON" }""", "Rule1 0")]
     [InlineData("tasmota", "Rule3", "\"ON\"", "Rule3 0")]
     [InlineData("tasmota", "Timers", "\"ON\"", "Timers 0")]
-    [InlineData("tasmota", "PowerLock1", "\"ON\"", "PowerLock1 0")]
+    [InlineData("tasmota", "PowerLock", "\"1\"", "PowerLock1 0")]
+    [InlineData("tasmota", "PowerLock", "\"0001\"", "PowerLock1 0")]
     public async Task The_check_names_a_setting_that_would_block_or_undo_an_off(string driver, string setting, string value, string remedy)
     {
         await using var bench = new HttpDeviceBench(driver);
@@ -65,6 +66,26 @@ public sealed class SmartPlugTests
         var check = await bench.CheckAsync();
         Assert.Equal((false, 0), (check.Ready, bench.Device.Commands));
         Assert.Contains(remedy, check.Detail);
+    }
+
+    [Theory]
+    [InlineData("0")]
+    [InlineData("1110")]
+    public async Task A_Tasmota_whose_own_relay_is_not_locked_is_ready(string locks)
+    {
+        await using var bench = new HttpDeviceBench("tasmota");
+        ((TasmotaSimulator)bench.Device).Settings["PowerLock"] = $"\"{locks}\"";
+        var check = await bench.CheckAsync();
+        Assert.True(check.Ready, check.Detail);
+        Assert.Equal((SwitchResult.Answered, Power.Off), (await bench.OffAsync(), await bench.PowerAsync()));
+    }
+
+    [Fact]
+    public async Task A_Tasmota_from_before_the_locks_is_ready()
+    {
+        await using var bench = new HttpDeviceBench("tasmota");
+        bench.Device.Distort = answer => answer["Status"]?.AsObject().Remove("PowerLock");
+        Assert.True((await bench.CheckAsync()).Ready);
     }
 
     [Fact]
@@ -101,7 +122,8 @@ public sealed class SmartPlugTests
         var settings = ((TasmotaSimulator)bench.Device).Settings;
         foreach (var name in new[] { "PowerOnState", "SaveData" }) settings[name] = "0";
         foreach (var name in new[] { "SetOption0", "SetOption21", "SetOption65" }) settings[name] = "\"OFF\"";
-        foreach (var name in new[] { "Rule1", "Rule2", "Rule3", "Timers", "PowerLock1" }) settings[name] = "\"ON\"";
+        foreach (var name in new[] { "Rule1", "Rule2", "Rule3", "Timers" }) settings[name] = "\"ON\"";
+        settings["PowerLock"] = "\"1\"";
         settings["PulseTime1"] = "160";
         var remedies = (await bench.CheckAsync()).Detail.Split("; ").Select(harm => harm.Split(": run ")[1]).ToList();
         var manual = await File.ReadAllLinesAsync(Journal.Programs.InRepository("docs/fencing.md"));

@@ -26,6 +26,8 @@ public sealed record DeviceQuirk(string Name, string Driver, string Source, Acti
         }),
         new("redirects to a trailing slash", "redfish", "PegaProx issue 609 (Lenovo x3650 M5), check_redfish pull request 187", device =>
             device.Redirect = request => request.Path.Value!.EndsWith('/') ? null : $"{request.Path}/"),
+        new("lists no reset types", "redfish", "bmcweb's processComputerSystemGet", device =>
+            ((RedfishSimulator)device).ListsResetTypes = false),
         OldCipher("RSA key exchange only", TlsCipherSuite.TLS_RSA_WITH_AES_256_GCM_SHA384),
         OldCipher("SHA-1 only", TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA),
         new("no free nonce", "shelly", "Shelly's page Authentication (firmware 2.0), openhab-addons issue 21179", device =>

@@ -45,6 +45,9 @@ public abstract class HttpDeviceSimulator(IBlade blade, ChassisFaults faults) : 
     /// <summary>The only cipher that it accepts; null = the usual ones.</summary>
     public TlsCipherSuite? OnlyCipher { get; set; }
 
+    /// <summary>How long each new connection waits before its TLS handshake.</summary>
+    public TimeSpan HandshakeDelay { get; set; }
+
     /// <summary>Where it redirects a request to; null = nowhere.</summary>
     public Func<HttpRequest, string?> Redirect { get; set; } = _ => null;
 
@@ -57,6 +60,11 @@ public abstract class HttpDeviceSimulator(IBlade blade, ChassisFaults faults) : 
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(at, listen =>
         {
+            listen.Use(next => async connection =>
+            {
+                await Task.Delay(HandshakeDelay);
+                await next(connection);
+            });
             if (Certificate is { } certificate) listen.UseHttps(new Microsoft.AspNetCore.Server.Kestrel.Https.HttpsConnectionAdapterOptions
             {
                 ServerCertificate = certificate,

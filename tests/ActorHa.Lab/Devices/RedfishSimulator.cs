@@ -8,9 +8,9 @@ using Microsoft.AspNetCore.Http;
 namespace ActorHa.Lab.Devices;
 
 /// <summary>
-/// A BMC. Its resources, sessions and the reset action follow the DMTF's Redfish specification (DSP0266) and its schemas ComputerSystem and
-/// Chassis. With the fault <c>Lies</c> its system reads Off while its chassis is On, as OpenBMC's did after a reset of the BMC (openbmc
-/// issue 2224). The status for "off already" and stale states are from the release notes of OpenStack Ironic.
+/// A BMC. Each answer names the function of OpenBMC's bmcweb, or the recording of another BMC, that it follows; the messages' texts are its
+/// own. With the fault <c>Lies</c> its system reads Off while its chassis is On, as OpenBMC's did after a reset of the BMC (openbmc issue
+/// 2224). Stale states are from the release notes of OpenStack Ironic.
 /// </summary>
 public sealed class RedfishSimulator : HttpDeviceSimulator
 {
@@ -19,6 +19,9 @@ public sealed class RedfishSimulator : HttpDeviceSimulator
 
     private const string Root = "/redfish/v1", SystemPath = $"{Root}/Systems/1", ChassisPath = $"{Root}/Chassis/1";
     private const string SessionsPath = $"{Root}/SessionService/Sessions", ResetPath = $"{SystemPath}/Actions/ComputerSystem.Reset";
+
+    /// <summary>The token of each session, by the session's ID.</summary>
+    private readonly Dictionary<string, string> _sessions = [];
 
     private bool _isSwitchedOff;
     private int _requests;
@@ -48,8 +51,19 @@ public sealed class RedfishSimulator : HttpDeviceSimulator
     /// <summary>The state that it keeps showing, and goes by; null = the true one.</summary>
     public string? Stale { get; set; }
 
-    /// <summary>Its status for a command that would change nothing.</summary>
+    /// <summary>
+    /// Its status for a command that would change nothing: an iDRAC's 409 (dellemc-openmanage-ansible-modules issue 132), or an iLO's 400.
+    /// </summary>
     public int StatusIfAlready { get; set; } = 409;
+
+    /// <summary>
+    /// The key under which it sends only a message's ID and arguments, as an iLO does (goldyfruit/ansible-ilo issue 1); null = it sends
+    /// the text too.
+    /// </summary>
+    public string? OnlyMessageKey { get; set; }
+
+    /// <summary>Whether the reset action lists its types. bmcweb's only links to an <c>ActionInfo</c>.</summary>
+    public bool ListsResetTypes { get; set; } = true;
 
     /// <summary>Its status for every command, which it then does not carry out; null = it obeys.</summary>
     public int? StatusOfCommands { get; set; }
@@ -98,21 +112,24 @@ public sealed class RedfishSimulator : HttpDeviceSimulator
             await answer(context);
             return null;
         }
-        if (!IsAuthorised(request)) return Error(context, 401, "There is no valid session.");
-        if (request.Method == "DELETE") return Status(context, Tokens.Remove(path[(SessionsPath.Length + 1)..]) ? 204 : 404);
+        // sendUnauthorized
+        if (!IsAuthorised(request)) return Status(context, 401);
+        if (request.Method == "DELETE") return Logout(context, path[(SessionsPath.Length + 1)..]);
         if (path == ResetPath && body is not null) return Reset(context, (string?)body["ResetType"]);
         return path switch
         {
+            // handleComputerSystemCollectionGet
             $"{Root}/Systems" => Collection(path, "ComputerSystem", Systems()),
             $"{Root}/Chassis" => Collection(path, "Chassis", [Link(ChassisPath)]),
             SystemPath => ComputerSystem(),
+            // chassis.hpp
             ChassisPath => Resource(path, "Chassis.v1_5_0.Chassis", new()
             {
                 ["ChassisType"] = SharesChassis ? "Enclosure" : "RackMount",
                 ["PowerState"] = SharesChassis ? "On" : State,
                 ["Links"] = new JsonObject { ["ComputerSystems"] = Systems() },
             }),
-            _ => Error(context, 404, "There is no such resource."),
+            _ => Error(context, 404, "ResourceNotFound", path),
         };
     }
 
@@ -128,6 +145,7 @@ public sealed class RedfishSimulator : HttpDeviceSimulator
     private static JsonObject Collection(string path, string of, JsonArray members) =>
         Resource(path, $"{of}Collection.{of}Collection", new() { ["Members@odata.count"] = members.Count, ["Members"] = members });
 
+    /// <summary><c>handleServiceRootGetImpl</c>.</summary>
     private static JsonObject ServiceRoot() => Resource($"{Root}/", "ServiceRoot.v1_5_0.ServiceRoot", new()
     {
         ["RedfishVersion"] = "1.6.0",
@@ -136,12 +154,24 @@ public sealed class RedfishSimulator : HttpDeviceSimulator
         ["Links"] = new JsonObject { ["Sessions"] = Link(SessionsPath) },
     });
 
-    private static JsonNode? Error(HttpContext context, int status, string message) =>
-        Status(
-            context, status, new JsonObject { ["error"] = new JsonObject { ["code"] = "Base.1.0.GeneralError", ["message"] = message } });
+    /// <summary><c>addMessageToErrorJson</c>, or an iLO's form.</summary>
+    private JsonNode? Error(HttpContext context, int status, string name, params string[] arguments)
+    {
+        var (id, text) = ($"Base.1.19.{name}", $"The request has failed: {name}.");
+        var info = new JsonObject { [OnlyMessageKey ?? "MessageId"] = id, ["MessageArgs"] = new JsonArray([.. arguments]) };
+        if (OnlyMessageKey is null) info["Message"] = text;
+        else (id, text) = ("iLO.0.10.ExtendedInfo", "See @Message.ExtendedInfo.");
+        var error = new JsonObject { ["code"] = id, ["message"] = text, ["@Message.ExtendedInfo"] = new JsonArray(info) };
+        return Status(context, status, new JsonObject { ["error"] = error });
+    }
+
+    /// <summary><c>messages::success</c> leaves the status at 200.</summary>
+    private static JsonObject Success() =>
+        new() { ["@Message.ExtendedInfo"] = new JsonArray(new JsonObject { ["MessageId"] = "Base.1.19.Success" }) };
 
     private JsonArray Systems() => SharesChassis ? [Link(SystemPath), Link($"{Root}/Systems/2")] : [Link(SystemPath)];
 
+    /// <summary><c>processComputerSystemGet</c> and <c>getHostState</c>.</summary>
     private JsonObject ComputerSystem() => Resource(SystemPath, "ComputerSystem.v1_6_0.ComputerSystem", new()
     {
         ["UUID"] = UuidOf(Blade.Slot).ToUpperInvariant(),
@@ -149,42 +179,47 @@ public sealed class RedfishSimulator : HttpDeviceSimulator
         ["PowerState"] = Faults.Lies ? "Off" : State,
         ["PowerRestorePolicy"] = PowerPolicy,
         ["Links"] = new JsonObject { ["Chassis"] = new JsonArray(Link(ChassisPath)) },
-        ["Actions"] = new JsonObject
-        {
-            ["#ComputerSystem.Reset"] = new JsonObject
-            {
-                ["target"] = ResetPath,
-                ["ResetType@Redfish.AllowableValues"] = new JsonArray("On", "ForceOff"),
-            },
-        },
+        ["Actions"] = new JsonObject { ["#ComputerSystem.Reset"] = ResetAction() },
     });
+
+    private JsonObject ResetAction() => ListsResetTypes
+        ? new() { ["target"] = ResetPath, ["ResetType@Redfish.AllowableValues"] = new JsonArray("On", "ForceOff") }
+        : new() { ["target"] = ResetPath, ["@Redfish.ActionInfo"] = $"{SystemPath}/ResetActionInfo" };
 
     private bool IsAuthorised(HttpRequest request) =>
         Tokens.Contains(request.Headers["X-Auth-Token"].ToString())
         || request.Headers.Authorization == $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:{Password}"))}";
 
+    /// <summary><c>handleSessionCollectionPost</c> and <c>processAfterSessionCreation</c>; <c>sessionLimitExceeded</c>.</summary>
     private JsonNode? Login(HttpContext context, JsonNode body)
     {
         Logins++;
-        if (((string?)body["UserName"], (string?)body["Password"]) != (User, Password)) return Error(context, 401, "The login has failed.");
-        if (Tokens.Count >= MostSessions) return Error(context, 503, "There are too many sessions.");
-        var token = RandomNumberGenerator.GetHexString(16);
+        var isRight = ((string?)body["UserName"], (string?)body["Password"]) == (User, Password);
+        if (!isRight) return Error(context, 401, "ResourceAtUriUnauthorized", SessionsPath);
+        if (Tokens.Count >= MostSessions) return Error(context, 503, "SessionLimitExceeded");
+        var (id, token) = ($"{Logins}", RandomNumberGenerator.GetHexString(16));
+        _sessions[id] = token;
         Tokens.Add(token);
         _requests = 0;
-        (context.Response.Headers["X-Auth-Token"], context.Response.Headers.Location) = (token, $"{SessionsPath}/{token}");
-        return Status(context, 201, Resource($"{SessionsPath}/{token}", "Session.v1_0_0.Session", []));
+        (context.Response.Headers["X-Auth-Token"], context.Response.Headers.Location) = (token, $"{SessionsPath}/{id}");
+        return Status(context, 201, Resource($"{SessionsPath}/{id}", "Session.v1_0_0.Session", []));
     }
 
+    /// <summary><c>handleSessionDelete</c>.</summary>
+    private JsonNode? Logout(HttpContext context, string id) =>
+        _sessions.Remove(id, out var token) && Tokens.Remove(token) ? Success() : Error(context, 404, "ResourceNotFound", id);
+
+    /// <summary><c>processComputerSystemResetActionPost</c>.</summary>
     private JsonNode? Reset(HttpContext context, string? type)
     {
-        if (StatusOfCommands is { } status) return Error(context, status, "The command is not carried out.");
-        if (type is not ("On" or "ForceOff")) return Error(context, 400, "That reset type is not allowed.");
-        if (State == (type == "On" ? "On" : "Off")) return Error(context, StatusIfAlready, $"The server is already {State}.");
+        if (StatusOfCommands is { } status) return Error(context, status, status == 403 ? "InsufficientPrivilege" : "GeneralError");
+        if (type is not ("On" or "ForceOff")) return Error(context, 400, "ActionParameterValueNotInList", $"{type}");
+        if (State == (type == "On" ? "On" : "Off")) return Error(context, StatusIfAlready, "InvalidOperationForSystemState", State);
         Commands++;
-        if (Faults.IgnoresSet) return Status(context, 204);
+        if (Faults.IgnoresSet) return Success();
         _isSwitchedOff = type == "ForceOff";
         if (_isSwitchedOff) Blade.CutPower();
         else Blade.RestorePower();
-        return Status(context, 204);
+        return Success();
     }
 }

@@ -9,13 +9,11 @@ using Microsoft.AspNetCore.Http;
 namespace ActorHa.Lab.Devices;
 
 /// <summary>
-/// A Shelly plug, after Shelly's API documentation for generation 2: the services Shelly, Schedule and Script, the component Switch, and
-/// digest authentication with SHA-256 (RFC 7616) for the user admin.
+/// A Shelly plug. Its firmware is not public, so each answer names a page of Shelly's API documentation, or a part of Home Assistant's
+/// aioshelly. "The recording" is that library's fixture of a Plus Plug S with firmware 1.1.0.
 /// </summary>
 public sealed partial class ShellySimulator(IBlade blade, ChassisFaults faults) : PlugSimulator(blade, faults)
 {
-    private const string Realm = "shellyplugs";
-
     private static readonly TimeSpan Throttle = TimeSpan.FromSeconds(2);
 
     private Stopwatch? _throttled;
@@ -26,16 +24,24 @@ public sealed partial class ShellySimulator(IBlade blade, ChassisFaults faults) 
     /// <summary>With so many nonces it answers 429 for two seconds, and then drops the least used one.</summary>
     public int MostNonces { get; set; } = int.MaxValue;
 
-    /// <summary>It has no RPC, as Shelly's API documentation for generation 1 describes it.</summary>
+    /// <summary>It has no RPC, and describes itself as in aioshelly's fixture of a Plug S of generation 1.</summary>
     public bool IsFirstGeneration { get; set; }
 
     /// <summary>The answers to the methods that only read settings.</summary>
     public Dictionary<string, string> Settings { get; } = new()
     {
+        // The recording.
         ["Switch.GetConfig"] = """{ "id": 0, "initial_state": "restore_last", "auto_on": false, "auto_off": false }""",
+        // No recording of this answer was found.
         ["Schedule.List"] = """{ "jobs": [ { "id": 1, "enable": false, "calls": [ { "method": "Shelly.Update" } ] } ] }""",
+        // aioshelly's ShellyScript.
         ["Script.List"] = """{ "scripts": [] }""",
     };
+
+    private string Mac => MacOf(Blade.Slot).Replace(":", "");
+
+    /// <summary>The device's ID, as in the page Authentication.</summary>
+    private string Realm => $"shellyplusplugs-{Mac.ToLowerInvariant()}";
 
     /// <inheritdoc/>
     protected override Task<JsonNode?> AnswerAsync(HttpContext context) => Task.FromResult(Answer(context));
@@ -48,27 +54,35 @@ public sealed partial class ShellySimulator(IBlade blade, ChassisFaults faults) 
     private JsonNode? Answer(HttpContext context)
     {
         var request = context.Request;
-        if (request.Path == "/shelly") return IsFirstGeneration ? new JsonObject { ["type"] = "SHPLG-S" } : new JsonObject { ["gen"] = 2 };
+        if (request.Path == "/shelly") return Description();
         if (IsFirstGeneration) return Status(context, 404);
         if (!IsAuthorised(request)) return Challenge(context);
         var method = request.Path.Value!["/rpc/".Length..];
+        // aioshelly quotes the codes -105 and 404. No recording of their HTTP statuses was found.
         if (method.StartsWith("Switch.", StringComparison.Ordinal) && request.Query["id"] != "0")
             return Status(context, 500, new JsonObject { ["code"] = -105, ["message"] = "Argument 'id' not found" });
         if (Settings.TryGetValue(method, out var settings)) return JsonNode.Parse(settings);
+        // The recording.
         if (method == "Shelly.GetStatus")
         {
             return new JsonObject
             {
-                ["sys"] = new JsonObject { ["mac"] = MacOf(Blade.Slot).Replace(":", "") },
+                ["sys"] = new JsonObject { ["mac"] = Mac },
                 ["switch:0"] = new JsonObject { ["id"] = 0, ["output"] = IsOn, ["apower"] = Watts },
             };
         }
         if (method != "Switch.Set") return Status(context, 404, new JsonObject { ["code"] = 404, ["message"] = "No handler" });
+        // The page Switch.
         var was = IsOn;
         Set(request.Query["on"] == "true");
         return new JsonObject { ["was_on"] = was };
     }
 
+    /// <summary>The recording. This needs no login.</summary>
+    private JsonObject Description() =>
+        IsFirstGeneration ? new() { ["type"] = "SHPLG-S", ["mac"] = Mac } : new() { ["gen"] = 2, ["id"] = Realm, ["mac"] = Mac };
+
+    /// <summary>The page Authentication, and RFC 7616. aioshelly's <c>WsRPC</c> also expects 429 from firmware 2.0.</summary>
     private JsonNode? Challenge(HttpContext context)
     {
         if (Nonces.Count >= MostNonces)

@@ -156,8 +156,6 @@ public abstract class HttpFenceDevice : IFenceDevice
     private string WhyEnded(DeviceCall call, TimeSpan timeout)
     {
         if (call.HasLastedTooLong) return $"its answers have taken more than {Spans.Of(DeviceCall.Longest)} in all";
-        // Only the timeout for connecting ends a request without ending its call.
-        if (!call.Cancel.IsCancellationRequested) return $"no connection within {Spans.Of(JsonEndpoint.ConnectTimeout)}";
         var silence = $"no answer within {Spans.Of(timeout)}";
         return timeout < MaxTimeout ? $"{silence}; if it is only slow, increase {TimeoutKey}" : silence;
     }

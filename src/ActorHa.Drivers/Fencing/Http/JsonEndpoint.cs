@@ -30,10 +30,10 @@ internal sealed record JsonAnswer(HttpStatusCode Status, JsonElement Body, HttpR
 /// <summary>A fence device's HTTP server. It uses no proxy, and follows redirects only within its own address and port.</summary>
 internal sealed class JsonEndpoint : IDisposable
 {
-    /// <summary>The longest time for connecting, with the TLS handshake.</summary>
-    public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
-
     private const int MaxAnswerBytes = 512 << 10, MaxRedirects = 3;
+
+    /// <summary>The end of a request's call. Its timeout is the only one, and also covers connecting and the TLS handshake.</summary>
+    private static readonly HttpRequestOptionsKey<CancellationToken> CallEnd = new(nameof(CallEnd));
 
     private readonly HttpClient _http;
     private readonly FenceDeviceTls? _tls;
@@ -49,7 +49,6 @@ internal sealed class JsonEndpoint : IDisposable
             UseProxy = false,
             UseCookies = false,
             AllowAutoRedirect = false,
-            ConnectTimeout = ConnectTimeout,
             // Longer than the pause between two checks: a BMC may need a second for a TLS handshake.
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
             ConnectCallback = ConnectAsync,
@@ -105,6 +104,7 @@ internal sealed class JsonEndpoint : IDisposable
             request.Content =
                 new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(body)) { Headers = { ContentType = new("application/json") } };
         add?.Invoke(request.Headers);
+        request.Options.Set(CallEnd, call.Cancel);
         call.BeginRequest();
         try
         {
@@ -157,11 +157,14 @@ internal sealed class JsonEndpoint : IDisposable
 
     private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {
+        // HttpClient would go on connecting after the request has ended, and make the next request wait for that attempt.
+        context.InitialRequestMessage.Options.TryGetValue(CallEnd, out var callEnd);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, callEnd);
         // Without lingering, the kernel sends nothing more once the request is given up or the agent has died.
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, LingerState = new(true, 0) };
         try
         {
-            await socket.ConnectAsync(context.DnsEndPoint, cancel);
+            await socket.ConnectAsync(context.DnsEndPoint, end.Token);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch

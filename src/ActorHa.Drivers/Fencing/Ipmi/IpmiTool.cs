@@ -12,6 +12,9 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
 {
     private const int MaxOutput = 64 * 1024;
 
+    /// <summary>The shortest wait for one answer, and the time that is left for repeating a lost datagram.</summary>
+    private const int SpareSeconds = 2;
+
     private static readonly Lazy<string?> Home = new(MakeHome);
 
     /// <summary>
@@ -49,7 +52,8 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
         async Task<FenceProgramRun> OnceAsync()
         {
             var left = timeout - Stopwatch.GetElapsedTime(began);
-            var once = await FenceProgramRun.RunAsync(options.Program, commands, left, MaxOutput, cancel, Complete, IsDone);
+            var once = await FenceProgramRun.RunAsync(
+                options.Program, commands, left, MaxOutput, cancel, start => Complete(start, left), IsDone);
             _hasLoggedIn |= Says(once, "RAW REQ");
             // Some BMCs offer a suite that they then cannot use (ipmitool issue 363), so any failure counts until one has worked.
             var isInDoubt = RefusesCipher(once) || !_hasLoggedIn;
@@ -94,7 +98,15 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
         return log.Contains("RAW RSP", StringComparison.Ordinal) || log.Contains("rsp=0x", StringComparison.Ordinal);
     }
 
-    private static bool RefusesPassword(FenceProgramRun run) => Says(run, "RAKP 2 HMAC is invalid", "invalid integrity check value");
+    /// <summary>
+    /// After a missed answer, ipmitool begins the login again (<c>ipmi_lanplus_open</c>). It can then take the late answer for that of its
+    /// second attempt, and find its proof invalid although the password is right.
+    /// </summary>
+    private static bool RefusesPassword(FenceProgramRun run) =>
+        Says(run, "RAKP 2 HMAC is invalid", "invalid integrity check value") && !Says(run, "no response from RAKP");
+
+    /// <summary>How long ipmitool waits for one answer, which is 1 s by default. A slower step of the login never succeeds.</summary>
+    private static int AnswerSeconds(TimeSpan timeout) => Math.Max(SpareSeconds, (int)Math.Round(timeout.TotalSeconds) - SpareSeconds);
 
     private static bool RefusesUser(FenceProgramRun run) => Says(run, "unauthorized name");
 
@@ -127,12 +139,12 @@ internal sealed class IpmiTool(IpmiOptions options, string address, string passw
     }
 
     /// <summary>The password goes into a variable, because anybody can read a program's arguments.</summary>
-    private void Complete(ProcessStartInfo start)
+    private void Complete(ProcessStartInfo start, TimeSpan timeout)
     {
         string[] words =
         [
             "-v", "-I", "lanplus", "-H", address, "-p", $"{options.Port}", "-U", options.User, "-E",
-            "-L", options.Privilege.ToUpperInvariant(), "-C", $"{_cipher}", "exec", "/dev/stdin",
+            "-L", options.Privilege.ToUpperInvariant(), "-C", $"{_cipher}", "-N", $"{AnswerSeconds(timeout)}", "exec", "/dev/stdin",
         ];
         // The witness's container has no root.
         if (!Environment.IsPrivilegedProcess) FenceProgramRun.RemoveNamespace(start);

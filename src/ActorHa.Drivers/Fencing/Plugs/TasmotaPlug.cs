@@ -68,10 +68,10 @@ public sealed class TasmotaPlug : SmartPlug
         var pulse = (await CallAsync($"PulseTime{_relay}", call)).At($"PulseTime{_relay}");
         if ((pulse.At("Set").Number() ?? pulse.Number()) > 0) yield return new($"a timer would switch the host: run PulseTime{_relay} 0");
         // A firmware without one of these answers that the command is unknown.
-        foreach (var setting in Enumerable.Range(1, Rules).Select(rule => $"Rule{rule}").Append("Timers").Append($"PowerLock{_relay}"))
+        foreach (var setting in Enumerable.Range(1, Rules).Select(rule => $"Rule{rule}").Append("Timers"))
         {
             var answer = await CallAsync(setting, call);
-            var value = answer.At(setting).At("State").Text() ?? answer.At(setting).Text() ?? answer.At("PowerLock").Text();
+            var value = answer.At(setting).At("State").Text() ?? answer.At(setting).Text();
             if (value is not null && value != _words.Off) yield return new($"{setting} could block or undo a power-off: run {setting} 0");
         }
     }
@@ -108,7 +108,11 @@ public sealed class TasmotaPlug : SmartPlug
         if (ResetsAfterPowerCuts(status))
             yield return new("seven short power cuts would erase its settings: run SetOption65 1", PlugSettingHarm.RestartsPlug);
         if (IsMetering && !MeasuresWhileOff(status)) yield return new("it does not measure while the relay is off: run SetOption21 1");
+        if (IsLocked(status)) yield return new($"a lock would block a power-off: run PowerLock{_relay} 0");
     }
+
+    /// <summary>The status has one digit for each relay, and the first relay's is the last. Before 14.0 there are no locks.</summary>
+    private bool IsLocked(JsonElement status) => status.At("Status", "PowerLock").Text()?.ElementAtOrDefault(^_relay) == '1';
 
     private bool? IsOn(string? word) => (word == _words.Off) == (word == _words.On) ? null : word == _words.On;
 
@@ -123,7 +127,7 @@ public sealed class TasmotaPlug : SmartPlug
     private async Task<JsonElement> CallAsync(string command, DeviceCall call)
     {
         await call.GiveWayAsync();
-        // Without a password, the firmware wants its own address as the referrer.
+        // The firmware answers only if the referrer is its own address.
         var answer = await _endpoint.SendAsync(
             HttpMethod.Get, $"/cm?{_login}cmnd={Uri.EscapeDataString(command)}", null, call, headers => headers.Referrer = Address);
         // Older versions refuse a password with the status 200.

@@ -54,7 +54,7 @@ internal sealed class RedfishSession : IAsyncDisposable
     public static string Why(JsonAnswer answer)
     {
         var error = answer.Body.At("error");
-        var message = error.At("@Message.ExtendedInfo").Items().Select(info => info.At("Message").Text()).FirstOrDefault();
+        var message = error.At("@Message.ExtendedInfo").Items().Select(ReasonIn).FirstOrDefault();
         return $"HTTP {(int)answer.Status} {message ?? error.At("message").Text()}".TrimEnd();
     }
 
@@ -63,6 +63,15 @@ internal sealed class RedfishSession : IAsyncDisposable
         using var call = new DeviceCall(new(), TimeSpan.FromSeconds(1), TimeProvider.System, CancellationToken.None);
         await LogoutAsync(call);
         _endpoint.Dispose();
+    }
+
+    /// <summary>An iLO sends no text, but only a message's ID and arguments. An iLO 4 spells that key <c>MessageID</c>.</summary>
+    private static string? ReasonIn(JsonElement info)
+    {
+        if (info.At("Message").Text() is { } message) return message;
+        if ((info.At("MessageId").Text() ?? info.At("MessageID").Text()) is not { } id) return null;
+        var arguments = string.Join(", ", info.At("MessageArgs").Items().Select(argument => argument.Text()));
+        return arguments.Length > 0 ? $"{id}: {arguments}" : id;
     }
 
     /// <summary>A command may be forbidden to a user who is logged in. Reading never is.</summary>
