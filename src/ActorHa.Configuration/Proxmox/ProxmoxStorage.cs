@@ -3,11 +3,15 @@ namespace ActorHa.Configuration.Proxmox;
 /// <summary>A storage in Proxmox VE's <c>storage.cfg</c>. The driver, the hook and the import all judge storage by this.</summary>
 public sealed class ProxmoxStorage(ProxmoxSection section)
 {
+    /// <summary>The storage that every node has.</summary>
+    public const string LocalId = "local";
+
     /// <summary>Types that Proxmox VE mounts by itself on every node.</summary>
     private static readonly string[] Mounted = ["nfs", "cifs", "cephfs", "glusterfs"];
 
     /// <summary>Types that Proxmox VE treats as shared without being told (pve-storage lists them), and older ones.</summary>
-    private static readonly string[] AlwaysShared = [.. Mounted, "rbd", "iscsi", "iscsidirect", "zfs", "drbd", "pbs", "sheepdog", "esxi"];
+    private static readonly string[] AlwaysShared =
+        [.. Mounted, "rbd", "iscsi", "iscsidirect", "nvmeof", "zfs", "drbd", "pbs", "sheepdog", "esxi"];
 
     /// <summary>Types that only one node can have open. They have no <c>shared</c> option.</summary>
     private static readonly string[] NeverShared = ["zfspool", "lvmthin"];
@@ -27,14 +31,17 @@ public sealed class ProxmoxStorage(ProxmoxSection section)
     /// <summary>Whether it is switched off on all nodes.</summary>
     public bool IsDisabled => section.Is("disable");
 
-    /// <summary>The nodes that it is restricted to; empty where all have it.</summary>
-    public IReadOnlyList<string> Nodes => section.List("nodes");
+    /// <summary>The nodes that it is restricted to; empty where all have it. Proxmox VE ignores such a list for <c>local</c>.</summary>
+    public IReadOnlyList<string> Nodes => Id == LocalId ? [] : section.List("nodes");
 
     /// <summary>The kinds of content that it takes.</summary>
     public IReadOnlyList<string> Contents => section.List("content");
 
-    /// <summary>Whether it is enabled, and takes guests' disks. Without a list of contents, all but a backup server do.</summary>
-    public bool TakesDisks => !IsDisabled && (Contents.Count == 0 ? Type != "pbs" : Contents.Intersect(["images", "rootdir"]).Any());
+    /// <summary>Whether it is enabled, and takes VMs' disks. Without a list of contents, all types do that can hold any.</summary>
+    public bool TakesVmDisks => Contents.Count > 0 ? Takes("images", "vm-vol") : !IsDisabled && Type is not ("pbs" or "cephfs" or "esxi");
+
+    /// <summary>Whether it is enabled, and takes the disks of VMs or of containers.</summary>
+    public bool TakesDisks => TakesVmDisks || Takes("rootdir", "ct-vol");
 
     /// <summary>Whether its volumes are plain files below <see cref="Root"/>.</summary>
     public bool HasFiles => Type is "dir" or "btrfs" || Mounted.Contains(Type);
@@ -43,7 +50,7 @@ public sealed class ProxmoxStorage(ProxmoxSection section)
     public bool AllocatesLocalPaths => Type switch
     {
         "rbd" => section.Is("krbd"),
-        "iscsi" or "iscsidirect" or "zfs" or "glusterfs" or "sheepdog" or "pbs" or "esxi" => false,
+        "iscsi" or "iscsidirect" or "nvmeof" or "zfs" or "glusterfs" or "sheepdog" or "pbs" or "esxi" => false,
         _ => true,
     };
 
@@ -113,6 +120,8 @@ public sealed class ProxmoxStorage(ProxmoxSection section)
             ("mon_host", string.Join(',', monitors ?? [])),
             ("conf", monitors is null ? $"{directory}/ceph.conf" : File.Exists(own) ? own : null)));
     }
+
+    private bool Takes(params string[] contents) => !IsDisabled && Contents.Intersect(contents).Any();
 
     /// <summary>The storages that a <c>storage.cfg</c> lists.</summary>
     public static IReadOnlyList<ProxmoxStorage> Read(string text) =>

@@ -12,6 +12,9 @@ public static class ProxmoxVolume
     /// <summary>The device of a volume such as <c>san:0.0.1.scsi-36001</c> (<c>filesystem_path</c> in ISCSIPlugin.pm).</summary>
     public static string LunOf(string volume) => $"/dev/disk/by-id/{NameOf(volume).Split('.', 4)[^1]}";
 
+    /// <summary>The device of a volume on NVMe over Fabrics (<c>filesystem_path</c> in NVMeOFPlugin.pm).</summary>
+    public static string NamespaceOf(string volume) => $"/dev/disk/by-id/{NameOf(volume)}";
+
     /// <summary>Whether Proxmox takes a volume for this VM's. It goes by the name alone.</summary>
     public static bool BelongsTo(string id, string volume) =>
         NameOf(volume).Split('-') is ["vm" or "subvol", var owner, _, ..] && owner == id;

@@ -17,8 +17,7 @@ public static class NfsServers
     }
 
     private static IEnumerable<string> InStorages(string text, string node) => ProxmoxStorage.Read(text)
-        .Where(storage => storage is { Type: "nfs", IsDisabled: false } && storage.IsFor(node))
-        .Where(storage => storage.Contents.Any(content => content is "images" or "rootdir"))
+        .Where(storage => storage is { Type: "nfs", TakesDisks: true } && storage.IsFor(node))
         .Select(storage => storage.Server)
         .OfType<string>();
 

@@ -4,7 +4,8 @@ namespace ActorHa.Cli.Tests.Import;
 public sealed class FailoverObstacleTests : IDisposable
 {
     private const string Storages = "dir: local\n\tpath /var/lib/vz\n\nnfs: nas\n\tserver 192.0.2.20\n\n"
-        + "zfspool: tank\n\tpool tank\n\ndrbd: mirror\n\tresourcegroup two-copies\n";
+        + "zfspool: tank\n\tpool tank\n\tcontent vm-vol,ct-vol\n\n"
+        + "drbd: mirror\n\tresourcegroup two-copies\n\nnvmeof: san\n\tportals 192.0.2.40\n";
 
     private const string Corosync = "nodelist {\n node {\n  name: ash\n }\n node {\n  name: birch\n }\n}\n";
 
@@ -26,10 +27,12 @@ public sealed class FailoverObstacleTests : IDisposable
         Assert.Equal(isBound, text.Contains("failover = no", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task Drbd_is_shared_and_our_own_hook_is_on_every_host()
+    [Theory]
+    [InlineData("mirror:pm-0a1b2c3d_101")]
+    [InlineData("san:nvme-uuid.5ab0c2e4-1111-4222-8333-444455556666")]
+    public async Task Drbd_and_nvme_over_fabrics_are_shared_and_our_own_hook_is_on_every_host(string volume)
     {
-        var (text, report) = await ProxmoxAsync("scsi0: mirror:pm-0a1b2c3d_101\nhookscript: local:snippets/actorha-hook");
+        var (text, report) = await ProxmoxAsync($"scsi0: {volume}\nhookscript: local:snippets/actorha-hook");
         Assert.Contains("hosts = [ ash, birch ]", text, StringComparison.Ordinal);
         Assert.Empty(Unsafe(report));
     }

@@ -59,6 +59,7 @@ internal static class ProxmoxDisks
                 null => drive.Volume,
                 { Type: "drbd" } => ProxmoxVolume.DrbdDeviceOf(drive.Volume),
                 { Type: "iscsi" } => ProxmoxVolume.LunOf(drive.Volume),
+                { Type: "nvmeof" } => ProxmoxVolume.NamespaceOf(drive.Volume),
                 { VolumeGroup: { } group } => $"/dev/{group}/{ProxmoxVolume.NameOf(drive.Volume)}",
                 { Type: "dir" or "btrfs" } storage => storage.FolderOf("images"),
                 _ => null,
