@@ -82,7 +82,8 @@ public sealed class ProxmoxIdentityTests
         var check = new MigrationOrder(1, MigrationStep.CheckStart, new MemberName("hostb")) { Driver = "proxmox", Definition = vm.Id };
         Assert.Equal(MigrationOutcome.Failed, (await agent.MigrateAsync(vm.Vm, check)).Outcome);
 
-        cluster.Do(Node, "qmrestore", cluster.NodeOf(Node).BackupOf(vm.Id), vm.Id, "--force", "1", "--start", "1");
+        var backup = cluster.NodeOf(Node).BackupOf(vm.Id);
+        cluster.Do(Node, "qmrestore", backup, vm.Id, "--force", "1", "--start", "1", "--allow-identity-mismatch", "1");
         Assert.Single(await FoundAsync(agent, vm.Vm));
         Assert.Equal(Uuid, (await DescribeAsync(agent, vm.Vm)).Identity);
         Assert.Equal(MigrationAnswer.Done, await agent.MigrateAsync(vm.Vm, check));

@@ -29,7 +29,13 @@ setting() { sed -n "/^\[/q; s/^$1: //p" "$(conf)"; }
 write() { printf '%s\n' "$1" >"$(conf).tmp.$$" && mv "$(conf).tmp.$$" "$(conf)" || die "unable to write $(conf)"; }
 
 # change KEY [VALUE]: without a value, the setting is removed.
-change() { write "$([ -z "${2-}" ] || echo "$1: $2"; sed "/^\[/,\$b; /^$1: /d" "$(conf)")"; }
+change() { write "$([ -z "${2-}" ] || echo "$1: $2"; new_identity "$@"; sed "/^\[/,\$b; /^$1: /d" "$(conf)")"; }
+
+# A write gives a container without an identity one, unless it migrates (pve-guest-common, write_config).
+new_identity() {
+  [ -n "$(setting meta)" ] || [ "$*" = 'lock migrate' ] ||
+    echo "meta: rtime=${EPOCHSECONDS}000,uid=$(head -c 1000 /dev/urandom | LC_ALL=C tr -dc a-z2-7 | cut -c 1-20)"
+}
 
 take_file_lock() {
   mkdir -p "$run"
@@ -40,10 +46,21 @@ take_file_lock() {
 # Proxmox asks only whether the monitor's socket exists.
 is_running() { grep -q "@$lxc_path/$id/command" /proc/net/unix; }
 
+# check_hookscript SCRIPT: as in pve-guest-common, its storage must be enabled.
+check_hookscript() {
+  if [ -e "$pve/storage.cfg" ] && sed -n "/^[a-z]*: ${1%%:*}\$/,/^\$/p" "$pve/storage.cfg" | grep -qE '^\s+disable( 1)?$'; then
+    echo "storage '${1%%:*}' is disabled" >&2
+    return 1
+  fi
+  [ -x "$snippets/${1#*snippets/}" ] || { echo "script '$1' does not exist" >&2; return 1; }
+}
+
 hookscript() {
   local script
   script=$(setting hookscript)
-  [ -z "$script" ] || "$snippets/${script#*snippets/}" "$id" "$1" 9>&- || [ "$1" != pre-start ] || die "hookscript error for $id on $1"
+  [ -n "$script" ] || return 0
+  if check_hookscript "$script" && "$snippets/${script#*snippets/}" "$id" "$1" 9>&-; then return 0; fi
+  [ "$1" != pre-start ] || die "hookscript error for $id on $1"
 }
 
 # One line for each mount point, the root first: its file, device, folder or zfs:DATASET, and its place in the container.

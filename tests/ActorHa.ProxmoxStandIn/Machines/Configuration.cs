@@ -44,6 +44,9 @@ internal sealed class Configuration
     /// <summary>What counts now: not what waits for a start, nor what snapshots hold.</summary>
     internal IEnumerable<string> Current => _lines.Take(End);
 
+    /// <summary>The <c>uid</c> that it gets if its file has none; null = a random one.</summary>
+    internal string? AdoptedUid { get; set; }
+
     internal bool HasPending => _lines.Contains("[PENDING]");
 
     internal string? this[string key] =>
@@ -103,6 +106,7 @@ internal sealed class Configuration
     /// </summary>
     internal void Write()
     {
+        KeepIdentity();
         try
         {
             var path = Path.Combine(_node.Mount, _where);
@@ -114,5 +118,14 @@ internal sealed class Configuration
         {
             throw new PveException($"unable to write '/etc/pve/{_where}': {e.Message}");
         }
+    }
+
+    /// <summary>pve-guest-common, <c>write_config</c>: the stored identity stays. A guest without one gets one, unless it moves.</summary>
+    private void KeepIdentity()
+    {
+        var stored = Path.Combine(_node.Tree, _where);
+        var identity = GuestIdentity.In(File.Exists(stored) ? File.ReadAllLines(stored) : []);
+        if (identity.Count == 0 && this["lock"] == "migrate") return;
+        Set("meta", GuestIdentity.Merge(this["meta"], identity.Count > 0 ? identity : GuestIdentity.New(AdoptedUid)));
     }
 }

@@ -34,7 +34,7 @@ internal sealed class Creating(StandInNode node, Tasks tasks)
         StartIfAsked(id, options);
     }
 
-    /// <summary><c>qm clone</c>: all settings but the UUID are copied, also <c>meta</c>, <c>onboot</c> and <c>hookscript</c>.</summary>
+    /// <summary><c>qm clone</c>: all settings but the UUID and the identity are copied, also <c>onboot</c> and <c>hookscript</c>.</summary>
     internal void Clone(string id, string newId, Options options)
     {
         using var held = tasks.Lock(id);
@@ -53,10 +53,20 @@ internal sealed class Creating(StandInNode node, Tasks tasks)
     {
         if (words is not [var archive, var id, .. var rest]) throw new PveException("400 not enough arguments");
         var options = new Options(rest);
-        options.MustBe(node, "qmrestore", "--force", "--unique", "--start");
-        if (options["--force"] == "1" && File.Exists(node.ConfigurationOf(id, node.Name))) tasks.Change(id, c => c.Lock("create"));
-        else Reserve(id, "create", $"unable to restore VM {id} - ");
+        options.MustBe(node, "qmrestore", "--force", "--unique", "--start", "--allow-identity-mismatch");
+        var uid = GuestIdentity.UidIn(File.ReadAllLines(archive));
+        if (options["--force"] == "1" && File.Exists(node.ConfigurationOf(id, node.Name))) tasks.Change(id, Overwrite);
+        else Reserve(id, "create", $"unable to restore VM {id} - ", options["--unique"] == "1" || IsInUse(uid) ? null : uid);
         return tasks.Run("qmrestore", id, [archive, .. rest]);
+
+        // pve-guest-common, prepare_restore.
+        void Overwrite(Configuration existing)
+        {
+            var isOfAnother = uid is not null && (GuestIdentity.UidIn(existing.Current) ?? uid) != uid;
+            if (isOfAnother && options["--allow-identity-mismatch"] != "1") throw new PveException("backup belongs to another guest");
+            existing.AdoptedUid = uid;
+            existing.Lock("create");
+        }
     }
 
     /// <summary>The backup's settings replace all others. Its UUID stays, unless the VM is to be unique.</summary>
@@ -104,11 +114,17 @@ internal sealed class Creating(StandInNode node, Tasks tasks)
 
     private static string NewUuid() => $"uuid={Guid.NewGuid()}";
 
-    private void Reserve(string id, string held, string failure)
+    private bool IsInUse(string? uid) =>
+        node.Nodes.Any(other => node.VmsOf(other).Any(id => GuestIdentity.UidIn(Configuration.Read(node, id, other).Current) == uid));
+
+    private void Reserve(string id, string held, string failure, string? uid = null)
     {
         if (node.Nodes.FirstOrDefault(other => File.Exists(node.ConfigurationOf(id, other))) is { } owner)
             throw new PveException($"{failure}VM {id} already exists on node '{owner}'");
-        Configuration.New(node, id, [$"lock: {held}"]).Write();
+        UsedIds.Register(node, id);
+        var reservation = Configuration.New(node, id, [$"lock: {held}"]);
+        reservation.AdoptedUid = uid;
+        reservation.Write();
     }
 
     private void Replace(string id, IEnumerable<string> lines, Action<Configuration> change)

@@ -73,8 +73,8 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
             case "set":
                 options.MustBe(node, command, "--name", "--onboot", "--startup", "--tags", "--hookscript", "--delete");
                 if (options["--delete"] is not (null or "vmstate" or "tags" or "hookscript")) throw Unknown(words);
-                if (options["--hookscript"] is { } script && !File.Exists(Path.Combine(node.Snippets, Path.GetFileName(script))))
-                    throw new PveException($"hookscript: script '{script}' does not exist");
+                if (options["--hookscript"] is { } script && HookScript.WhyNot(node, script) is { } why)
+                    throw new PveException($"hookscript: {why}");
                 tasks.Change(id, c => Set(c, options));
                 return 0;
             case "unlock":
@@ -90,7 +90,7 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
     private int List()
     {
         var all = node.VmsOf(node.Name).Order(StringComparer.Ordinal).ToList();
-        if (all.Count > 0) Console.WriteLine("      VMID NAME                 STATUS     MEM(MB)    BOOTDISK(GB) PID       ");
+        if (all.Count > 0) Console.WriteLine("      VMID NAME                 STATUS     MEM(MiB)   BOOTDISK(GiB) PID       ");
         foreach (var id in all)
         {
             var (c, pid) = (Configuration.Read(node, id), new Machine(node, id).Pid);
