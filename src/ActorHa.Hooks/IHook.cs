@@ -25,6 +25,9 @@ public interface IHook
     /// <param name="list">Where the list of managed VMs lies.</param>
     HookReport Finish(string list);
 
+    /// <summary>Takes the hook from this host's VMs if it lies where the hypervisor cannot call it, and so would not start them.</summary>
+    HookReport Unblock() => new([], []);
+
     /// <summary>Whether a VM on any host calls the hook already, which shows that every host has had it.</summary>
     bool IsInUse() => false;
 

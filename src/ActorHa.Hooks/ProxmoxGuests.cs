@@ -11,7 +11,7 @@ internal sealed class ProxmoxGuests(string cluster)
 {
     /// <summary>The settings that a container's clone gets anew, and those that ActorHa or a task changes, without their numbers.</summary>
     private static readonly string[] NotCloned =
-        ["hostname", "net", "rootfs", "mp", "unused", "parent", "lock", "protection", "tags", "onboot", "hookscript"];
+        ["hostname", "net", "rootfs", "mp", "unused", "parent", "lock", "protection", "tags", "onboot", "hookscript", "meta"];
 
     /// <summary>The IDs of this node's guests.</summary>
     public IEnumerable<string> Here() => ProxmoxGuestKind.All.Select(kind => Path.Combine(cluster, kind.Folder))
@@ -44,13 +44,13 @@ internal sealed class ProxmoxGuests(string cluster)
     }
 
     /// <summary>
-    /// The data that a guest has in common with its clones; null = nothing is known. For a VM that is <c>meta</c>, with its creation time.
-    /// A container has no such setting, so all the settings that a clone copies are used instead.
+    /// The data that a guest has in common with its clones; null = nothing is known. For a VM that is the creation time in <c>meta</c>,
+    /// whose <c>uid</c> and <c>rtime</c> a clone gets anew. A container has no creation time, so the settings that a clone copies are used.
     /// </summary>
     public string? OriginOf(string id)
     {
         var settings = OnAnyNode(id);
-        if (!settings.ContainsKey("rootfs")) return settings.GetValueOrDefault("meta");
+        if (!settings.ContainsKey("rootfs")) return new ProxmoxValue(settings.GetValueOrDefault("meta", ""))["ctime"];
         var copied = settings.Where(setting => !NotCloned.Contains(setting.Key.TrimEnd([.. "0123456789"])));
         return string.Join('\n', copied.OrderBy(setting => setting.Key, StringComparer.Ordinal));
     }

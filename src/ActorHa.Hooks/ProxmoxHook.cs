@@ -1,5 +1,6 @@
 using ActorHa.Configuration.Proxmox;
 using static ActorHa.Hooks.ProxmoxHookPlaces;
+using static ActorHa.Hooks.ProxmoxHookscripts;
 
 namespace ActorHa.Hooks;
 
@@ -25,11 +26,14 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     /// <inheritdoc/>
     public bool IsHere => Directory.Exists(_cluster);
 
+    /// <summary>The storage on which the hook belongs.</summary>
+    public string HomeStorage => Places.Home().Id;
+
     /// <inheritdoc/>
     public HookState Look(string? list)
     {
         var place = Places.Present();
-        return Look(list, place) with { Storage = place.Id };
+        return Look(list, place) with { Storage = place.Id, Obstacle = place.IsDisabled ? CommandToEnable(place.Id) : null };
     }
 
     /// <inheritdoc/>
@@ -41,7 +45,7 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     /// <inheritdoc/>
     public void MoveToLocalStorage(HookSettings settings)
     {
-        var file = FileOn(Places.Storages()[LocalId]);
+        var file = FileOn(Places.Home());
         if (!File.Exists(file)) Write(file, settings);
     }
 
@@ -49,7 +53,7 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     {
         var text = HookFileAccess.Read(FileOn(place));
         var vms = ManagedVmList.Count(list ?? HookScript.ListOf(text), Driver);
-        if (text is null) return new HookState(Driver, false, false, vms, "no hook");
+        if (text is null) return new HookState(Driver, false, false, vms, "no hook") { IsDeclined = IsTurnedOff() };
         if (HookScriptCheck.WhyNot(FileOn(place), text, list) is { } why) return new HookState(Driver, true, false, vms, why);
         var used = HookScript.ListOf(text)!;
         var (come, left) = Changed(used, place);
@@ -111,6 +115,23 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     }
 
     /// <inheritdoc/>
+    public HookReport Unblock()
+    {
+        var done = new List<string>();
+        var trouble = new List<string>();
+        foreach (var vm in _guests.Here())
+        {
+            if (ScriptOf(vm) is not { } script || !IsOurs(script)) continue;
+            if (Places.IsAvailable(script) || !NeedEnabledStorage(host.Root)) continue;
+            var reason = $"Proxmox VE cannot activate the storage {StorageOf(script)}";
+            if (GiveBack(vm) is { } why) trouble.Add($"VM {vm} cannot start, because {reason}, and its hookscript stays: {why}");
+            else done.Add($"VM {vm} no longer calls the hook, because {reason}");
+        }
+
+        return new HookReport(done, trouble);
+    }
+
+    /// <inheritdoc/>
     public HookReport Off()
     {
         var done = new List<string>();
@@ -140,6 +161,11 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
         var file = FileOn(Places.Present());
         if (!File.Exists(file)) Write(file, new HookSettings(Driver, "", "", "", []));
     }
+
+    /// <summary>Whether an operator has turned the hook off while it lay on another storage of this host.</summary>
+    private bool IsTurnedOff() => Places.OnRootFileSystem()
+        .Select(storage => HookFileAccess.Read(FileOn(storage)))
+        .Any(text => text is not null && HookScript.IsOurs(text) && HookScript.ListOf(text) is null);
 
     private void Write(string file, HookSettings settings)
     {
@@ -201,6 +227,8 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
     /// <summary>Sets ActorHa's script as a VM's hookscript. Returns null, or the reason for a failure.</summary>
     private string? SetHookscript(string vm, ProxmoxStorage place)
     {
+        // An older Proxmox VE would accept the script, and start the guest only until its update.
+        if (place.IsDisabled) return $"the storage {place.Id} is disabled: run {CommandToEnable(place.Id)}";
         var before = ScriptOf(vm);
         var isItsOwn = before is null || !IsOurs(before);
         if (isItsOwn && Note(vm, before) is { } why) return why;

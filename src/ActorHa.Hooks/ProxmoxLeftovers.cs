@@ -21,7 +21,7 @@ public sealed class ProxmoxLeftovers(LocalMachine host)
         string[] ownTags = [.. tags.Where(tag => !tag.Equals(Tag, StringComparison.OrdinalIgnoreCase))];
         // On any other guest, a tag without a note is a person's request to protect it.
         var hasTag = ownTags.Length < tags.Length && (isTemplate || NoteOf("tags", guest, identityLine: 0) is not null);
-        var hasHook = ProxmoxHookPlaces.IsOurs(guest.Settings.GetValueOrDefault("hookscript"));
+        var hasHook = ProxmoxHookscripts.IsOurs(guest.Settings.GetValueOrDefault("hookscript"));
         if (!hasTag && !hasHook) return null;
 
         List<(string Key, string Original)> settings = [];

@@ -19,6 +19,7 @@ public sealed class HookInstaller(
     string list, IReadOnlyList<IHook> hooks, Func<IEnumerable<MemberName>> hosts, Func<Task<SiteDto>> ask, ILogger log)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1), Soon = TimeSpan.FromSeconds(1);
+    private static readonly HookReport Nothing = new([], []);
     private string _loggedProblem = "";
     private bool _waitsForOthers;
 
@@ -46,27 +47,33 @@ public sealed class HookInstaller(
     }
 
     /// <summary>See <see cref="HookDto.Due"/>.</summary>
-    public bool IsDue(HookState hook) =>
-        hook.IsInstalled ? hook is { IsToFinish: true, IsOn: false } or { IsOn: true, Vms: 0 } : hook.Obstacle is null && IsWanted(hook);
+    public bool IsDue(HookState hook)
+    {
+        if (hook.Obstacle is not null) return false;
+        return hook.IsInstalled ? hook is { IsToFinish: true, IsOn: false } or { IsOn: true, Vms: 0 } : IsWanted(hook);
+    }
 
     /// <summary>Installs and attaches the hooks that are due.</summary>
     public async Task LookAsync()
     {
         _waitsForOthers = false;
+        List<HookReport> reports = [];
         foreach (var hook in hooks.Where(h => h.IsHere))
         {
             try
             {
-                if (IsToInstall(hook)) Log(Install(hook));
-                if (!hook.Look(list).IsToFinish) continue;
-                if (await IsEverywhereAsync(hook)) Log(hook.Finish(list));
-                else _waitsForOthers = true;
+                if (IsToInstall(hook)) reports.Add(Install(hook));
+                reports.Add(await AttachAsync(hook));
+                if (hosts().Any()) reports.Add(hook.Unblock());
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                Complain(e.Message);
+                reports.Add(new([], [e.Message]));
             }
         }
+
+        foreach (var line in reports.SelectMany(report => report.Done)) HookLog.Done(log, line);
+        Complain(string.Join("; ", reports.SelectMany(report => report.Trouble)));
     }
 
     /// <summary>With an empty list: gives all VMs of this host the hook settings that they had. Returns what could not be done.</summary>
@@ -84,6 +91,14 @@ public sealed class HookInstaller(
         }
     }
 
+    private async Task<HookReport> AttachAsync(IHook hook)
+    {
+        if (!hook.Look(list).IsToFinish) return Nothing;
+        if (await IsEverywhereAsync(hook)) return hook.Finish(list);
+        _waitsForOthers = true;
+        return Nothing;
+    }
+
     /// <summary>There are no hosts in observe mode, in which no file of the hypervisor may change.</summary>
     private bool IsToInstall(IHook hook) => hosts().Any() && hook.Look(list) is { IsInstalled: false } state && IsWanted(state);
 
@@ -92,15 +107,9 @@ public sealed class HookInstaller(
     /// <summary>The report's other lines tell a person to install it on the other hosts, whose agents do that.</summary>
     private HookReport Install(IHook hook)
     {
-        if (Wanted().FirstOrDefault(wanted => wanted.Driver == hook.Driver) is not { } settings) return new([], []);
+        if (Wanted().FirstOrDefault(wanted => wanted.Driver == hook.Driver) is not { } settings) return Nothing;
         var report = hook.On(settings, [.. hosts().Select(host => host.Value)]);
         return report with { Done = [.. report.Done.Take(1)] };
-    }
-
-    private void Log(HookReport report)
-    {
-        foreach (var line in report.Done) HookLog.Done(log, line);
-        Complain(string.Join("; ", report.Trouble));
     }
 
     /// <summary>Logs a problem once, and not at every check.</summary>

@@ -144,7 +144,8 @@ internal sealed class SetupMachine(CommandContext call)
     {
         if (!IsProxmox || settings is not { Role: MemberRole.Host, Proxmox.InstallsHook: true }) return;
         var hook = new Hooks.ProxmoxHook(call.Terminal.Host);
-        if (hook.Look(null) is { IsInstalled: true, IsOn: false, IsToFinish: false }) await HookCommands.OnAsync(call, hook.Driver);
+        var isOff = hook.Look(null) is { IsInstalled: true, IsOn: false, IsToFinish: false } or { IsDeclined: true };
+        if (isOff) await HookCommands.OnAsync(call, hook.Driver);
     }
 
     /// <summary>The agents restart after a change of the members. If this one stays away, the next step says so.</summary>

@@ -106,7 +106,7 @@ internal sealed class ProxmoxNodeDependencies
     private void Snippet(string key, string volume, Origin at)
     {
         // Our own hook is named only once every host has it.
-        if (volume.EndsWith(":snippets/actorha-hook", StringComparison.Ordinal)) return;
+        if (Hooks.ProxmoxHookscripts.IsOurs(volume)) return;
         if (_storages.IsShared(volume.Split(':')[0]) == true) return;
         Warnings.Add((at, $"the snippet {volume} ({key}) must be on each host: the VM does not start where it is missing"));
     }

@@ -6,6 +6,8 @@ namespace ActorHa.Agent.Tests.Hooks;
 /// <summary>A clone of a managed guest names ActorHa's hookscript, and must not lose the script of its owner.</summary>
 public sealed class ClonedGuestTests : IDisposable
 {
+    private const string Hook = "hookscript: local:snippets/actorha-hook\n";
+
     private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("actorha-hook-");
     private readonly List<string> _calls = [];
     private readonly LocalMachine _host;
@@ -50,6 +52,16 @@ public sealed class ClonedGuestTests : IDisposable
     }
 
     [NeedsFact]
+    public void Vms_without_a_creation_time_are_not_taken_for_clones_of_each_other()
+    {
+        Write("qemu-server/101.conf", $"{Hook}meta: {Identity("101")}\n");
+        Manage("101");
+        Write("qemu-server/110.conf", $"{Hook}meta: {Identity("110")}\n");
+        Manage("101");
+        Assert.Equal(["set 110 --delete hookscript"], _calls);
+    }
+
+    [NeedsFact]
     public void Of_two_hookscripts_in_a_file_the_last_counts_as_in_Proxmox()
     {
         Write("qemu-server/101.conf", "hookscript: local:snippets/actorha-hook\nhookscript: local:snippets/own\n");
@@ -77,11 +89,13 @@ public sealed class ClonedGuestTests : IDisposable
         if (hook.Look(list).IsToFinish) hook.Finish(list);
     }
 
-    private void Vm(string id) =>
-        Write($"qemu-server/{id}.conf", $"hookscript: local:snippets/actorha-hook\nmeta: ctime=17\nsmbios1: uuid={Guid.NewGuid()}\n");
+    /// <summary>From Proxmox VE 9.3 on, each guest has these members of <c>meta</c> for itself.</summary>
+    private static string Identity(string id) => $"rtime=1796000000{id},uid=guest{id}";
 
-    private void Container(string id) => Write(
-        $"lxc/{id}.conf", $"hookscript: local:snippets/actorha-hook\nhostname: web{id}\nmemory: 512\nrootfs: nas:vm-{id}-disk-0\n");
+    private void Vm(string id) => Write($"qemu-server/{id}.conf", $"{Hook}meta: ctime=17,{Identity(id)}\nsmbios1: uuid={Guid.NewGuid()}\n");
+
+    private void Container(string id) =>
+        Write($"lxc/{id}.conf", $"{Hook}hostname: web{id}\nmemory: 512\nmeta: {Identity(id)}\nrootfs: nas:vm-{id}-disk-0\n");
 
     private void Write(string name, string text)
     {

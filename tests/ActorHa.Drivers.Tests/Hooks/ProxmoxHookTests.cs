@@ -1,5 +1,6 @@
 using ActorHa.Core;
 using ActorHa.Drivers.Tests.Proxmox;
+using ActorHa.Hooks;
 using ActorHa.Testing;
 using static ActorHa.Drivers.Tests.Proxmox.ProxmoxCalls;
 
@@ -43,6 +44,28 @@ public sealed class ProxmoxHookTests
         cluster.Agent("hosta", [vm]);
         cluster.OwnHook("hosta", vm, "exit 0");
         Assert.Equal(255, cluster.Call("hosta", "/usr/bin/env", "ACTORHA_EPOCH=7", cluster.OptionsOf("hosta").Qm, "start", vm.Id).Code);
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_vm_that_a_hook_on_a_disabled_storage_keeps_from_starting_starts_after_the_hook_has_moved()
+    {
+        await using var cluster = new StandInCluster(true, "hosta");
+        var vm = cluster.Add("hosta", Named);
+        cluster.OwnHook("hosta", vm);
+        cluster.Write("storage.cfg", "dir: local\n\tpath /var/lib/vz\n\tdisable\n\nbtrfs: local-btrfs\n\tpath /var/lib/pve/local-btrfs\n");
+        Assert.Contains("storage 'local' is disabled", cluster.Call("hosta", "qm", "start", vm.Id).Said, StringComparison.Ordinal);
+
+        var host = new LocalMachine(Path.Combine(cluster.Dir, "root"), (program, words) =>
+            cluster.Call("hosta", program, [.. words]) is { Code: not 0 } failed ? failed.Said : null);
+        foreach (var folder in (string[])["/etc", "/proc"]) Directory.CreateDirectory(host.At(folder));
+        File.CreateSymbolicLink(host.At("/etc/pve"), cluster.NodeOf("hosta").Mount);
+        await File.WriteAllTextAsync(host.At("/proc/mounts"), "/dev/sda3 / btrfs rw 0 0\n");
+        var settings = new HookSettings("proxmox", Path.Combine(cluster.Dir, "list"), "/nowhere", "/nowhere", ["true"]);
+        Assert.Empty(new ProxmoxHook(host).On(settings, without: []).Trouble);
+
+        Assert.Contains("local-btrfs:snippets/actorha-hook", cluster.ConfigurationOf("hosta", vm.Id), StringComparison.Ordinal);
+        cluster.Agent("hosta", [vm]);
+        cluster.Do("hosta", "qm", "start", vm.Id);
     }
 
     [NeedsTheory(StandInCluster.Programs, root: true)]
