@@ -18,6 +18,7 @@ public sealed class PrerequisitesTests : IDisposable
         rbd: theirs
             nodes hosta
         drbd: mirror
+        nvmeof: fabric
         lvm: san
             vgname shared
             shared 1
@@ -30,6 +31,9 @@ public sealed class PrerequisitesTests : IDisposable
             is_mountpoint yes
             shared
         """;
+
+    /// <summary>A complete entry of a PCI mapping. A key that is added to it replaces its value.</summary>
+    private const string Graphics = "node=hostb,path=0000:00:02.0,id=8086:1234,iommugroup=7,subsystem-id=8086:0001";
 
     private static readonly MemberName Self = new("hostb");
     private readonly string _root = Directory.CreateTempSubdirectory("ah-pve-").FullName;
@@ -104,11 +108,23 @@ public sealed class PrerequisitesTests : IDisposable
     [InlineData("/dev/ttyUSB0 (serial0)", "serial0: /dev/ttyUSB0")]
     public void Each_missing_prerequisite_is_named(string expected, params string[] lines) => Assert.Equal([expected], Missing(lines));
 
-    [Fact]
-    public void A_hookscript_on_a_disabled_storage_is_not_missing()
+    [Theory]
+    [InlineData("sub check_hookscript {\n    activate_storage();\n}\n", "storage local (disabled)")]
+    [InlineData("sub check_hookscript {\n}\n\nsub other {\n    activate_storage();\n}\n", null)]
+    [InlineData("", "storage local (disabled)")]
+    public void A_hookscript_needs_an_enabled_storage_unless_Proxmox_VE_is_known_to_be_older(string code, string? missing)
     {
+        Write("/usr/share/perl5/PVE/GuestHelpers.pm", code);
         Write("/etc/pve/storage.cfg", "dir: local\n\tpath /var/lib/vz\n\tdisable\n");
-        Assert.Empty(Missing("hookscript: local:snippets/user.yaml"));
+        Assert.Equal(missing, Missing("hookscript: local:snippets/user.yaml").SingleOrDefault());
+    }
+
+    [Fact]
+    public void A_script_that_our_hook_calls_may_lie_on_a_disabled_storage()
+    {
+        Write("/etc/pve/storage.cfg", "dir: local\n\tpath /var/lib/vz\n\tdisable\n\ndir: own\n\tpath /var/lib/vz\n");
+        Write("/var/lib/vz/snippets/mine", "");
+        Assert.Empty(Missing("hookscript: own:snippets/actorha-hook"));
     }
 
     [Theory]
@@ -225,9 +241,10 @@ public sealed class PrerequisitesTests : IDisposable
         Write("/etc/pve/mapping/directory.cfg", "papers\n\tmap node=hosta,path=/srv/a\n\tmap node=hostb,path=/srv/b\n");
         var file = Read(
             "scsi0: mirror:pm-0a1b2c3d_101", "scsi1: san:a", "scsi2: ocfs:101/a.raw", "scsi3: /dev/drbd0,shared=1", "scsi4: nas:101/a.raw",
-            "scsi5: unmarked:a", "virtiofs0: papers", "mp0: /mnt/pve/away,mp=/out,shared=1", "mp1: /srv/own,mp=/own");
+            "scsi5: unmarked:a", "virtiofs0: papers", "mp0: /mnt/pve/away,mp=/out,shared=1", "mp1: /srv/own,mp=/own",
+            "scsi6: fabric:nvme-uuid.5ab0");
         Assert.Equal(
-            ["/dev/drbd/by-res/pm-0a1b2c3d/0", "/dev/shared/a", "/srv/ocfs/images", "/dev/drbd0"],
+            ["/dev/drbd/by-res/pm-0a1b2c3d/0", "/dev/shared/a", "/srv/ocfs/images", "/dev/drbd0", "/dev/disk/by-id/nvme-uuid.5ab0"],
             ProxmoxDisks.OnDevices(file, _files.Storages()).Select(disk => disk.Path));
         Assert.Equal([new("/mnt/pve/away"), new("/srv/own", false), new("/srv/b")], Prerequisites.Folders(file));
     }
@@ -289,18 +306,30 @@ public sealed class PrerequisitesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("id=8086:1234,iommugroup=7,subsystem-id=8086:0001", null)]
-    [InlineData("id=8086:1234,iommugroup=0", "its iommugroup is 7, not 0")]
-    [InlineData("id=10de:1234,iommugroup=7", "its id is 8086:1234, not 10de:1234")]
-    [InlineData("id=8086:1234,subsystem-id=8086:0002", "its subsystem-id is 8086:0001, not 8086:0002")]
-    public void A_mapped_pci_device_must_be_the_one_that_was_mapped(string map, string? difference)
+    [InlineData(Graphics, null)]
+    [InlineData($"{Graphics},iommugroup=0", "its iommugroup is 7, not 0")]
+    [InlineData($"{Graphics},id=10de:1234", "its id is 8086:1234, not 10de:1234")]
+    [InlineData($"{Graphics},subsystem-id=8086:0002", "its subsystem-id is 8086:0001, not 8086:0002")]
+    [InlineData("node=hostb,path=0000:00:02.0,id=8086:1234,subsystem-id=8086:0001", "the mapping lacks iommugroup=7")]
+    [InlineData("node=hostb,path=0000:00:02.0,id=8086:1234,iommugroup=7", "the mapping lacks subsystem-id=8086:0001")]
+    [InlineData($"{Graphics},path=0000:00:02.1", "it has no iommugroup")]
+    [InlineData($"{Graphics},path=0000:00:02.0;0000:00:02.1", null)]
+    [InlineData($"{Graphics},path=0000:00:02.0;0000:00:02.2", "its id is 8086:5678, not 8086:1234")]
+    [InlineData($"{Graphics}\n\tmap {Graphics},path=0000:00:02.2", "its id is 8086:5678, not 8086:1234")]
+    [InlineData($"{Graphics}\n\tmdev 1", "it has no mediated devices")]
+    [InlineData($"{Graphics},path=0000:00:02.0;0000:00:02.3", "the mapping lacks mdev")]
+    public void Each_mapped_pci_device_must_be_the_one_that_was_mapped(string map, string? difference)
     {
         if (OperatingSystem.IsWindows()) return;
-        const string device = "/sys/bus/pci/devices/0000:00:02.0";
-        Write("/etc/pve/mapping/pci.cfg", $"graphics\n\tmap {map},node=hostb,path=0000:00:02.0\n");
-        (string, string)[] ids = [("vendor", "8086"), ("device", "1234"), ("subsystem_vendor", "8086"), ("subsystem_device", "0001")];
-        foreach (var (name, id) in ids) Write($"{device}/{name}", $"0x{id}\n");
-        File.CreateSymbolicLink($"{_root}{device}/iommu_group", "../../../kernel/iommu_groups/7");
+        const string Slot = "/sys/bus/pci/devices/0000:00:02";
+        Write("/etc/pve/mapping/pci.cfg", $"graphics\n\tmap {map}\n");
+        foreach (var (function, device) in ((string[])["1234", "1234", "5678", "1234"]).Index())
+        {
+            (string, string)[] ids = [("vendor", "8086"), ("device", device), ("subsystem_vendor", "8086"), ("subsystem_device", "0001")];
+            foreach (var (name, id) in ids) Write($"{Slot}.{function}/{name}", $"0x{id}\n");
+        }
+        File.CreateSymbolicLink($"{_root}{Slot}.0/iommu_group", "../../../kernel/iommu_groups/7");
+        Directory.CreateDirectory($"{_root}{Slot}.3/mdev_supported_types");
 
         var expected = difference is null ? null : $"the device of pci mapping graphics (hostpci0: {difference})";
         Assert.Equal(expected, Missing("hostpci0: mapping=graphics").SingleOrDefault());

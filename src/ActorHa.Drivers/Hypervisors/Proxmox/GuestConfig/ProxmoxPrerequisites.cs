@@ -2,6 +2,7 @@ using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 using ActorHa.Drivers.Storage.Folders;
+using ActorHa.Hooks;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
@@ -70,14 +71,14 @@ internal sealed class ProxmoxPrerequisites(ProxmoxClusterFiles files, MemberName
         }
 
         if (file.NextValue("hookscript") is not { } script) yield break;
-        yield return OfHookscript(script, storages);
-        // Our hook calls the script that the VM had before.
-        if (script.EndsWith("/actorha-hook", StringComparison.Ordinal))
-            yield return OfHookscript(files.Text($"actorha/hookscripts/{id}").Split('\n')[0], storages);
+        var isActivated = ProxmoxHookscripts.NeedEnabledStorage(root);
+        yield return isActivated ? OfVolume(script, "hookscript", storages) : OfScriptFile(script, storages);
+        // Our hook calls the script that the VM had before, by its path.
+        if (ProxmoxHookscripts.IsOurs(script)) yield return OfScriptFile(files.Text($"actorha/hookscripts/{id}").Split('\n')[0], storages);
     }
 
-    /// <summary>Proxmox VE needs only a script's file, and calls it from a disabled storage too.</summary>
-    private string? OfHookscript(string volume, IReadOnlyDictionary<string, ProxmoxStorage> storages)
+    /// <summary>For a script of which only the file is needed, so that its storage may be disabled.</summary>
+    private string? OfScriptFile(string volume, IReadOnlyDictionary<string, ProxmoxStorage> storages)
     {
         var path = volume.Split(':', 2) is [var storage, var name] ? storages.GetValueOrDefault(storage)?.FileOf(name) : null;
         return path is not null && Path.Exists(root + path) ? null : OfVolume(volume, "hookscript", storages);
@@ -146,6 +147,7 @@ internal sealed class ProxmoxPrerequisites(ProxmoxClusterFiles files, MemberName
     {
         var here = MapsHere(kind, name);
         if (here.Count == 0) return $"{kind} mapping {name} for this node ({label})";
+        var isMediated = files.Sections($"mapping/{kind}.cfg").Any(mapping => mapping.Id == name && mapping.Is("mdev"));
         bool IsPresent(ProxmoxValue map) => kind switch
         {
             "pci" => _devices.HasPci(map["path"] ?? ""),
@@ -154,12 +156,13 @@ internal sealed class ProxmoxPrerequisites(ProxmoxClusterFiles files, MemberName
         };
         string? Difference(ProxmoxValue map) => kind switch
         {
-            "pci" => _devices.PciDifference(map),
+            "pci" => _devices.PciDifference(map, isMediated),
             "usb" => _devices.UsbDifference(map),
             _ => null,
         };
-        var differences = here.Where(IsPresent).Select(Difference).ToList();
-        if (differences.Count == 0) return $"what {kind} mapping {name} points to ({label})";
-        return differences.Contains(null) ? null : $"the device of {kind} mapping {name} ({label}: {differences[0]})";
+        // A start needs only one of a node's entries, but qemu-server's parse_hostpci refuses it if any of them is invalid.
+        if (!here.TrueForAll(IsPresent)) return $"what {kind} mapping {name} points to ({label})";
+        var difference = here.Select(Difference).FirstOrDefault(found => found is not null);
+        return difference is null ? null : $"the device of {kind} mapping {name} ({label}: {difference})";
     }
 }
