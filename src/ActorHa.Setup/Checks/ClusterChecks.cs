@@ -37,7 +37,7 @@ public static class ClusterChecks
 
     private static readonly Func<CheckedCluster, IEnumerable<FindingDto>>[] All =
     [
-        LastHost, Alarms, Members, Fencing, GuestChecks.Failover, Hooks, HookStorage, Bridges, Clocks, Certificates, Versions,
+        LastHost, Alarms, Members, Fencing, GuestChecks.Failover, Hooks, Bridges, Clocks, Certificates, Versions,
         Notifications, GuestChecks.Unprotected,
     ];
 
@@ -170,19 +170,6 @@ public static class ClusterChecks
             ? $"actorha protect could not install the {hook.Driver} hook"
             : $"{hook.Driver} can start a VM that runs elsewhere: {hook.Detail}"
         select new FindingDto("hook", member.Name, true, problem, hook.Obstacle ?? "actorha hook on, there");
-
-    /// <summary>Proxmox VE starts no guest whose script it cannot read.</summary>
-    private static IEnumerable<FindingDto> HookStorage(CheckedCluster c)
-    {
-        var hooks = c.Reports.Select(member => member.Report.Hooks?.Of("proxmox")).OfType<HookDto>().ToList();
-        if (hooks.Find(hook => hook is { Installed: true, Vms: > 0, Storage: not (null or "local") }) is not { } elsewhere) yield break;
-        yield return new(
-            "hook",
-            c.Status.Cluster,
-            IsSerious: false,
-            $"the hook lies on the storage {elsewhere.Storage}, so no managed guest starts while that is unavailable",
-            "run actorha hook on, on each host: it moves the hook to local");
-    }
 
     private static IEnumerable<FindingDto> Bridges(CheckedCluster c) => GuestBridges.Compare([.. c.Reports]);
 

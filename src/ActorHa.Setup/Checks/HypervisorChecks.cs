@@ -1,4 +1,6 @@
 using ActorHa.Configuration.Proxmox;
+using ActorHa.Core;
+using ActorHa.Hooks;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Setup.Checks;
@@ -26,6 +28,40 @@ internal static class HypervisorChecks
         foreach (var (vm, config) in machine.Config.Vms)
             if (ProxmoxGuestKind.Of(config.Driver)?.ResourceOf(config.Definition) is { } resource && managed.Contains(resource))
                 yield return new("proxmox-ha", vm.Value, true, "Proxmox VE's HA manages it too", $"ha-manager remove {resource}");
+    }
+
+    /// <summary>Proxmox VE starts no guest whose script it cannot call.</summary>
+    public static IEnumerable<FindingDto> Hookscripts(CheckedMachine machine)
+    {
+        var storages = ProxmoxStorage.ByName(machine.Read("/etc/pve/storage.cfg"));
+        var byStorage =
+            from vm in machine.Config.Vms
+            let script = ScriptOf(vm.Value)
+            where script is not null
+            group (Vm: vm.Key, IsOurs: ProxmoxHookscripts.IsOurs(script)) by ProxmoxHookscripts.StorageOf(script);
+        foreach (var guests in byStorage)
+        {
+            var storage = guests.Key;
+            if (storages.GetValueOrDefault(storage) is { IsDisabled: true })
+                yield return new(
+                    "hook",
+                    machine.Config.Name,
+                    IsSerious: true,
+                    $"the hookscript of {string.Join(", ", guests.Select(guest => guest.Vm))} lies on the disabled storage {storage}, "
+                    + "and from version 9.3 on, Proxmox VE starts no such guest",
+                    ProxmoxHookscripts.CommandToEnable(storage));
+            else if (guests.Any(guest => guest.IsOurs) && new ProxmoxHook(machine.Host).HomeStorage is var home && home != storage)
+                yield return new(
+                    "hook",
+                    machine.Config.Name,
+                    IsSerious: false,
+                    $"the hook lies on the storage {storage}, so no managed guest starts while that is unavailable",
+                    $"run actorha hook on, on each host: it moves the hook to {home}");
+        }
+
+        string? ScriptOf(VmConfig vm) => ProxmoxGuestKind.Of(vm.Driver) is null
+            ? null
+            : new ProxmoxVmSettings(ProxmoxVmLine.Read(machine.DefinitionOf(vm))).Value("hookscript");
     }
 
     /// <summary>Finds managed domains that still have libvirt's autostart. The agent itself reports an <c>onboot</c> that stays.</summary>

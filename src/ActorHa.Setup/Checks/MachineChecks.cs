@@ -86,11 +86,20 @@ public sealed record CheckedMachine(LocalMachine Host, MemberName Name, ClusterC
     internal string? MacOf(IPAddress address) =>
         Rows("/proc/net/arp").FirstOrDefault(words => words is [var ip, _, not "0x0", _, ..] && ip == $"{address}")?[3];
 
-    /// <summary>The managed VM that has a MAC address; null = none.</summary>
-    internal string? ManagedVmWith(string mac) => Config.Vms
-        .Where(vm => DefinitionOf(vm.Value).Contains(mac, StringComparison.OrdinalIgnoreCase))
-        .Select(vm => vm.Key.Value)
-        .FirstOrDefault();
+    /// <summary>The guest that has a MAC address: a managed one, any on a node of Proxmox VE, or any of this host. Null = none.</summary>
+    internal string? GuestWith(string mac)
+    {
+        var managed = Config.Vms.Where(vm => HasMac(DefinitionOf(vm.Value))).Select(vm => vm.Key.Value);
+        var onNodes =
+            from node in List("/etc/pve/nodes", "*")
+            from kind in ProxmoxGuestKind.All
+            from file in List($"{node}/{kind.Folder}", "*.conf")
+            where HasMac(Read(file))
+            select $"{Path.GetFileNameWithoutExtension(file)} on {Path.GetFileName(node)}";
+        return managed.Concat(onNodes).FirstOrDefault() ?? LocalGuestWith(mac);
+
+        bool HasMac(string definition) => definition.Contains(mac, StringComparison.OrdinalIgnoreCase);
+    }
 
     /// <summary>The file of this host's guest that has a MAC address, whether it is managed or not; null = none.</summary>
     internal string? LocalGuestWith(string mac)
@@ -112,7 +121,7 @@ public static class MachineChecks
     [
         NetworkChecks.Bond, NetworkChecks.WitnessOnHost, HypervisorChecks.ProxmoxQuorum, HypervisorChecks.ProxmoxHa,
         HypervisorChecks.Autostart, StorageChecks.NfsMounts, StorageChecks.ServerIsGuest, MemoryChecks.HostSize, WatchdogChecks.Device,
-        NetworkChecks.PathThroughGuest, NetworkChecks.LinksOnOneCard,
+        NetworkChecks.PathThroughGuest, NetworkChecks.LinksOnOneCard, HypervisorChecks.Hookscripts,
     ];
 
     /// <summary>Runs all checks.</summary>

@@ -59,13 +59,17 @@ internal static class NetworkChecks
         var witnesses = machine.Peers.Where(peer => machine.Config.Witnesses.Contains(new(peer.Name)))
             .Select(peer => (peer.Name, Address: $"{peer.Address}"));
         var devices = machine.Config.Devices.Select(device => (Name: device.Key, Address: AddressOf(device.Value)));
-        foreach (var (name, address) in witnesses.Concat(devices))
+        // One IPMI device or fence agent may serve all BMCs, and a host's plug is then the address. Other plugs are numbers or names.
+        var plugs = machine.Config.Hosts.Values.SelectMany(host => host.Fencing).SelectMany(level => level.Plugs)
+            .Where(plug => plug.Plug.Count('.') == 3)
+            .Select(plug => (Name: $"{plug.Device} {plug.Plug}", Address: plug.Plug));
+        foreach (var (name, address) in witnesses.Concat(devices).Concat(plugs))
         {
             if (GatewayTo(machine, address) is not { } gateway || machine.MacOf(gateway) is not { } mac) continue;
-            if (machine.ManagedVmWith(mac) is not { } router) continue;
+            if (machine.GuestWith(mac) is not { } router) continue;
             yield return machine.Serious(
                 "path-through-guest",
-                $"{name} is reached through {router} ({gateway}): if the host of that VM fails, nothing can fail over",
+                $"{name} is reached through the guest {router} ({gateway}): if its host fails, nothing can fail over",
                 $"give this host an address in the network of {name}");
         }
 

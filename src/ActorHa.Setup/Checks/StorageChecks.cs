@@ -33,7 +33,7 @@ internal static class StorageChecks
         foreach (var (storage, server) in Servers(machine).DistinctBy(each => each.Server))
         {
             if (!IPEndPoint.TryParse(server ?? "", out var at) || machine.MacOf(at.Address) is not { } mac) continue;
-            if ((machine.ManagedVmWith(mac) ?? machine.LocalGuestWith(mac)) is not { } guest) continue;
+            if (machine.GuestWith(mac) is not { } guest) continue;
             yield return machine.Serious(
                 "storage-server",
                 $"the server of {storage} ({at.Address}) is the guest {guest}: if its host fails, no host has the disks there",
@@ -52,9 +52,7 @@ internal static class StorageChecks
     /// <summary>The servers that hold guests' disks. A mount has the address even if its server is configured by name.</summary>
     private static IEnumerable<(string Storage, string? Server)> Servers(CheckedMachine machine)
     {
-        var storages = ProxmoxStorage.Read(machine.Read("/etc/pve/storage.cfg"))
-            .Where(storage => !storage.IsDisabled && storage.Contents.Any(content => content is "images" or "rootdir"))
-            .ToList();
+        var storages = ProxmoxStorage.Read(machine.Read("/etc/pve/storage.cfg")).Where(storage => storage.TakesDisks).ToList();
         foreach (var storage in storages) yield return (storage.Id, storage.Server);
         foreach (var row in machine.Rows("/proc/mounts"))
         {
@@ -65,6 +63,8 @@ internal static class StorageChecks
 
         foreach (var connection in machine.List("/sys/class/iscsi_connection", "*"))
             yield return ("an iSCSI target", machine.Read($"{connection}/persistent_address").Trim());
+        foreach (var controller in machine.List("/sys/class/nvme-fabrics/ctl", "nvme*"))
+            yield return ("an NVMe subsystem", Option(machine.Read($"{controller}/address"), "traddr"));
     }
 
     private static bool IsInMemory(CheckedMachine machine, string folder)

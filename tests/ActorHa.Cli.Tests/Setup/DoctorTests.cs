@@ -101,6 +101,23 @@ public sealed class DoctorTests : IDisposable
         Assert.Equal(check, string.Join(' ', OnMachine("/proc/net/route", routes, config)));
     }
 
+    [Theory]
+    [InlineData("qemu-server", "driver = redfish, address = 203.0.113.5", "-", true)]
+    [InlineData("lxc", "driver = ipmi", "203.0.113.5", true)]
+    [InlineData("lxc", "driver = ipmi", "192.0.2.5", false)]
+    [InlineData("lxc", "driver = modular-server, address = 192.0.2.5", "3", false)]
+    public void A_router_is_also_found_if_it_is_unmanaged_or_leads_to_a_plug(string folder, string device, string plug, bool isNamed)
+    {
+        _machine.With($"/etc/pve/nodes/rainbowdash/{folder}/107.conf", "net0: virtio=BC:24:11:00:00:13\n");
+        var routes = "Iface\nvmbr0 00000000 0D0200C0 0003 0 0 0 00000000\nvmbr0 000200C0 00000000 0001 0 0 0 00FFFFFF\n";
+        var config = $$"""
+            {{Config}}
+            cluster.devices.bmc { {{device}}, user = u }
+            cluster.hosts.rainbowdash.fencing = [ { device = bmc, plug = "{{plug}}" } ]
+            """;
+        Assert.Equal(isNamed, OnMachine("/proc/net/route", routes, config).Contains("path-through-guest"));
+    }
+
     [Fact]
     public void Each_fault_of_the_cluster_is_one_finding_and_the_serious_ones_come_first()
     {
@@ -213,18 +230,6 @@ public sealed class DoctorTests : IDisposable
         var (code, printed, _) = await Run.Plain(agent, "doctor");
         Assert.Equal(ExitCodes.Ok, code);
         return printed;
-    }
-
-    [Theory]
-    [InlineData("local", "local", null)]
-    [InlineData("backup", "backup", "run actorha hook on")]
-    public void A_hook_on_another_storage_is_named_with_the_command_that_moves_it(string first, string second, string? fix)
-    {
-        MemberWordDto Host(string name, string? storage) =>
-            new(name, "0.3.0", "", Healthy with { Hooks = new("", "", null, [new("proxmox", true, true, 1, "") { Storage = storage }]) });
-        var site = new SiteDto(true, "", [Host("applejack", first), Host("rainbowdash", second)], []);
-        var findings = ClusterChecks.Run(new(Drilled, site, ClusterConfigReader.Parse(Config).Whole(), Noon));
-        Assert.Equal(fix, findings.SingleOrDefault(finding => finding.Check == "hook")?.Fix.Split(", on each host")[0]);
     }
 
     private static SiteDto Site(OwnWordDto? second) =>

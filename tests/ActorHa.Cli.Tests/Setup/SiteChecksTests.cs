@@ -59,6 +59,7 @@ public sealed class SiteChecksTests : IDisposable
     [Theory]
     [InlineData("192.0.2.9", "images", "", "storage-server")]
     [InlineData("nas.example.org", "rootdir", "nas:/vms /mnt/pve/vms nfs4 rw,addr=192.0.2.9", "storage-server")]
+    [InlineData("192.0.2.9", "vm-vol", "", "storage-server")]
     [InlineData("192.0.2.9", "backup,iso", "", "")]
     [InlineData("192.0.2.8", "images", "", "")]
     public void A_guest_that_serves_the_disks_of_others_is_named(string server, string content, string mounts, string checks)
@@ -66,6 +67,30 @@ public sealed class SiteChecksTests : IDisposable
         _files.With("/proc/net/arp", "192.0.2.9 0x1 0x2 bc:24:11:00:00:09 * vmbr0\n192.0.2.8 0x1 0x2 bc:24:11:00:00:08 * vmbr0\n");
         _files.With("/etc/pve/storage.cfg", $"nfs: vms\n\tserver {server}\n\tcontent {content}\n").With("/proc/mounts", mounts);
         Assert.Equal(checks, Found);
+    }
+
+    [Theory]
+    [InlineData("/etc/pve/storage.cfg", "nfs: vms\n\tserver 192.0.2.8\n")]
+    [InlineData("/sys/class/nvme-fabrics/ctl/nvme1/address", "traddr=192.0.2.8,trsvcid=4420\n")]
+    public void An_unmanaged_storage_server_on_another_node_is_named(string file, string text)
+    {
+        _files.With("/proc/net/arp", "192.0.2.8 0x1 0x2 bc:24:11:00:00:08 * vmbr0\n").With(file, text);
+        _files.With("/etc/pve/nodes/rainbowdash/qemu-server/108.conf", "net0: virtio=BC:24:11:00:00:08,bridge=vmbr1\n");
+        Assert.Contains("is the guest 108 on rainbowdash", Assert.Single(MachineChecks.Run(Machine)).Problem);
+    }
+
+    [Theory]
+    [InlineData("local:snippets/actorha-hook", "", null)]
+    [InlineData("local:snippets/actorha-hook", "\tdisable\n", "pvesm set local --disable 0")]
+    [InlineData("local:snippets/own", "\tdisable\n", "pvesm set local --disable 0")]
+    [InlineData("local-btrfs:snippets/actorha-hook", "\tdisable\n", null)]
+    [InlineData("nas:snippets/own", "", null)]
+    [InlineData("nas:snippets/actorha-hook", "\tdisable\n", "run actorha hook on, on each host: it moves the hook to local-btrfs")]
+    public void A_hookscript_on_a_storage_that_may_keep_its_guest_from_starting_is_named(string script, string ofLocal, string? fix)
+    {
+        _files.With("/etc/pve/storage.cfg", $"dir: local\n{ofLocal}btrfs: local-btrfs\n\tpath /var/lib/pve/local-btrfs\nnfs: nas\n");
+        _files.With("/proc/mounts", "/dev/sda3 / btrfs rw").With("/etc/pve/nodes/rainbowdash/lxc/102.conf", $"hookscript: {script}\n");
+        Assert.Equal(fix, MachineChecks.Run(Machine).SingleOrDefault()?.Fix);
     }
 
     [Theory]
