@@ -111,6 +111,10 @@ public static class SelfTestDisk
         return [.. records.Where(record => record.Sector >= firstSector)];
     }
 
+    /// <summary>Whether a disk has the test guest's boot sector.</summary>
+    public static bool IsAt(string path) =>
+        ReadBlocks(path, 4096, first: 0, count: 1).AsSpan().StartsWith(Convert.FromHexString(string.Concat(Code)));
+
     private static uint Number(byte[] sector, int offset) => BinaryPrimitives.ReadUInt32LittleEndian(sector.AsSpan(offset));
 
     private static byte[] ReadBlocks(string path, int size, int first, int count) =>

@@ -17,7 +17,9 @@ internal sealed class SelfTestHost(AgentContext agent, JournalCatchUp catchUp)
 
     private static readonly VmName Name = new(SelfTestRequest.Guest);
 
-    private readonly ProxmoxTestGuest _proxmox = new(agent.Settings, () => agent.ReadModel.Now?.State.Config.Hosts.Keys ?? []);
+    private readonly ProxmoxTestGuest _proxmox = new(
+        agent.Settings.Name, agent.Settings.Proxmox, agent.Settings.StateDir, () => agent.ReadModel.Now?.State.Config.Hosts.Keys ?? []);
+
     private int _requests;
 
     private ClusterState State => agent.ReadModel.Now?.State ?? ClusterState.Empty;
