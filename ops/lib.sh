@@ -76,6 +76,8 @@ package_of() {
     corosync | corosync-qdevice | corosync-qnetd) echo "$1" ;;
     debootstrap | lintian | git | redfishtool) echo "$1" ;;
     qemu-aarch64-static | qemu-x86_64-static) echo qemu-user-static ;;
+    upsd) echo nut-server ;;
+    upsmon) echo nut-client ;;
     podman) echo 'podman runc' ;;
     wirefilter) echo vde2 ;;
     ansible-playbook) echo ansible-core ;;

@@ -174,10 +174,7 @@ internal sealed class LifeEvents(
     /// <summary>With the commands that docs/operate.md gives for one UPS.</summary>
     private async Task<EventPrice> ShutDownByUpsAsync()
     {
-        const string onHosts = "/usr/bin/actorha cluster stop --yes --for 30m; /bin/systemctl poweroff";
-        Assert.Contains(onHosts, await File.ReadAllTextAsync($"{ReleasedVersion.Repository}/docs/operate.md"));
-        await Task.WhenAll(Members.Select(member =>
-            Console.ExecuteAsync(member, member == "witness" ? "/bin/systemctl poweroff" : $"sh -c '{onHosts}'")));
+        await Task.WhenAll(Members.Select(member => Console.ExecuteAsync(member, $"sh -c '{UpsDaemons.ShutdownCommand}'")));
         await AwaitAsync("all to be off", async () => (await _lab.StatusAsync()).Hosts.All(member => !member.Power));
         foreach (var isIn in (bool[])[false, true]) await Task.WhenAll(Members.Select(member => SetCordAsync(member, isIn)));
         return new(SiteFiles.Vms);
