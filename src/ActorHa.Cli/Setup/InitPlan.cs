@@ -112,9 +112,9 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         var read = ClusterConfigReader.Load(file);
         var config = Checked(read);
         var members = new InitMemberQuestions(options, answers, []).Of(config, file);
-        var text = config.ObserveFirst
-            ? read.Text
-            : $"{read.Text}\n# Nothing is started, stopped or fenced before actorha protect.\ncluster.observe-first = yes\n";
+        var text = DefaultsUpgrade.WithoutKeepIfRoomOfInit(read.Text);
+        if (!config.ObserveFirst)
+            text += "\n# Nothing is started, stopped or fenced before actorha protect.\ncluster.observe-first = yes\n";
         return new(text, ClusterConfigReader.Parse(text, file).Whole(), Distinct(members), []);
     }
 

@@ -24,7 +24,7 @@ public sealed record DefaultsUpgrade(ClusterConfigResult Read, IReadOnlyList<str
 
         var written = new WrittenKeys(document);
         List<string> notes = [];
-        if (HasKeepIfRoomOfInit(text, written)) text = ConfigEdits.SetKey(text, UnsentWrites, null);
+        text = WithoutKeepIfRoomOfInit(text);
         foreach (var (key, value, why) in ValuesToKeep(stored, hostsReachDevices).Where(kept => !written.Has(kept.Key)))
         {
             text = ConfigEdits.SetKey(text, key, value);
@@ -36,6 +36,13 @@ public sealed record DefaultsUpgrade(ClusterConfigResult Read, IReadOnlyList<str
         if (stored.Policies.WitnessFences && !config.Policies.WitnessFences && HasWitnessPasswords(stored))
             notes.Add("the witness no longer uses the fence passwords: change them, because it has had them");
         return new(read, [.. Changes(stored, config), .. notes]);
+    }
+
+    /// <summary>A valid text without the <c>keep-if-room</c> that <c>init</c> wrote in 0.8.0, which its backups have too.</summary>
+    public static string WithoutKeepIfRoomOfInit(string text)
+    {
+        var written = new WrittenKeys(HoconDocument.Parse(text, "configuration", HoconSources.None));
+        return HasKeepIfRoomOfInit(text, written) ? ConfigEdits.SetKey(text, UnsentWrites, null) : text;
     }
 
     private static bool HasWitnessPasswords(ClusterConfig config) => !config.Witnesses.IsEmpty && !config.Devices.IsEmpty;

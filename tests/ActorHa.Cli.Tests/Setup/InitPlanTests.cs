@@ -195,6 +195,20 @@ public sealed class InitPlanTests : IDisposable
         Assert.Equal((made.Config.Timers, made.Config.Policies), (own.Timers, own.Policies));
     }
 
+    [Theory]
+    [InlineData("# After a failover, replication goes on even if the old host has no room for a copy of the lost writes.", false)]
+    [InlineData("# Our pools are small.", true)]
+    public void A_backup_of_0_8_0_is_restored_without_the_keep_if_room_that_init_wrote(string comment, bool stays)
+    {
+        var file = _machine.Host.At("/cluster.conf");
+        var text = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "hocon", "lab.conf"));
+        File.WriteAllText(file, $"{text}\n{comment}\ncluster.policies.unsent-writes = keep-if-room\n");
+
+        var plan = Make(new() { Config = file, Hosts = ["applejack=192.0.2.11", "rainbowdash=192.0.2.12"], Witness = Chassis.Witness });
+
+        Assert.Equal(stays, plan.Config.Policies.UnsentWrites == Core.UnsentWritesPolicy.KeepIfRoom);
+    }
+
     [Fact]
     public void A_configuration_of_ones_own_begins_in_observe_mode_too()
     {
