@@ -30,9 +30,10 @@ public sealed class ReplicationStatusMapper(ClusterState s, View v, Func<MemberN
             (_, _, { } time) => $"not protected: {problem}; its replica is {Spans.Rounded(time)} old",
             _ => $"not protected: {problem}",
         };
+        var lacks = ZfsReplicaHosts.ForFailover(s, config, r).Select(host => r.ReportOf(s, host)?.Problem).OfType<string>();
         return vm with
         {
-            Reason = string.Join("; ", new[] { vm.Reason, note }.Where(part => part.Length > 0)),
+            Reason = string.Join("; ", new[] { vm.Reason, note }.Concat(lacks).Where(part => part.Length > 0)),
             Replication = new(r.Source.Value, (long?)loss?.TotalSeconds, (long?)config.MaxDataLoss?.TotalSeconds, problem, [.. kept])
             {
                 LastRunPending = ZfsReplicaHosts.IsLastRunPending(s, name, r),

@@ -31,7 +31,7 @@ public sealed class DiskHoldKeeper(MemberName self, IHoldsDisks driver, Func<Clu
 
     /// <summary>The disks that could not be held.</summary>
     public IEnumerable<AlarmDto> Alarms => _failures.Select(failure => AlarmKind.Replication.Raise(
-        $"{failure.Key}: a job of a returning host could overwrite its disks, because {self} could not hold them: {failure.Value}",
+        $"{failure.Key}: a job or a migration could overwrite its disks, because {self} could not hold them: {failure.Value}",
         failure.Key.Value));
 
     /// <summary>Checks periodically until cancelled.</summary>
@@ -94,7 +94,10 @@ public sealed class DiskHoldKeeper(MemberName self, IHoldsDisks driver, Func<Clu
     }
 
     /// <summary>Reads the state anew, because a takeover may have placed a hold since this round began.</summary>
-    private bool IsNeeded(string definition) => confirmed() is not { } s || NeedsIn(s).Exists(need => need.Definition.Text == definition);
+    private bool IsNeeded(string definition) =>
+        confirmed() is not { } s
+        || NeedsIn(s).Exists(need => need.Definition.Text == definition)
+        || DiskHolds.OutlastsRelease(s, definition, self);
 
     private sealed record Need(VmName Vm, VmDefinition Definition, HoldNeed Kind, long Since);
 }

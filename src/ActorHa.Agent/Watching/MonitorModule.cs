@@ -40,7 +40,7 @@ public sealed class MonitorModule
             PausedHere = () => vms.Guests.Paused,
             ProxmoxQuorumHere = () => vms.QuorumDevice?.Quorum,
             UnreachedHere = () => Etcd.Unreached,
-            DisksHere = () => agent.ReadModel.Now?.View.Storage,
+            SnapshotsHere = () => agent.ReadModel.Now is { } now ? SenderClocks.Replicas(now.State, now.View) : [],
             CopiedHere = () => agent.Hypervisor?.Progress,
         };
         agent.Alarms.Add(() => PeerAlarms.Alarms, Logged | AlarmTargets.FromPeers);

@@ -68,8 +68,8 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     /// <summary>How much of the VMs that this member is migrating away has been copied, in percent.</summary>
     public Func<IReadOnlyDictionary<VmName, int>?> CopiedHere { get; init; } = () => null;
 
-    /// <summary>Returns what this host knows of the VMs' disks.</summary>
-    public Func<IReadOnlyDictionary<VmName, DiskFacts>?> DisksHere { get; init; } = () => null;
+    /// <summary>See <see cref="SenderClocks.Replicas"/>.</summary>
+    public Func<IEnumerable<(VmName Vm, ReplicaSnapshot Snapshot)>> SnapshotsHere { get; init; } = () => [];
 
     /// <summary>The etcd voters that this member does not reach.</summary>
     public Func<IEnumerable<MemberName>> UnreachedHere { get; init; } = () => [];
@@ -100,7 +100,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     /// <summary>The newest snapshot that a host says it has of a replicated VM, without its name; null = none.</summary>
     public ReplicaSnapshot? SnapshotOn(MemberName host, VmName vm)
     {
-        if (host == self) return DisksHere()?.GetValueOrDefault(vm)?.Replication?.Snapshot;
+        if (host == self) return SnapshotsHere().FirstOrDefault(replica => replica.Vm == vm).Snapshot;
         lock (_lock)
             return _heard.GetValueOrDefault(host)?.Replicas is { } told && told.TryGetValue(vm.Value, out var at) ? new("", at) : null;
     }
@@ -173,10 +173,8 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         ?.Where(check => !check.Value.Ready)
         .ToDictionary(check => check.Key.Value, check => PlainText.Short(check.Value.Detail, MaxAlarmLength));
 
-    private Dictionary<string, DateTimeOffset>? ReplicasHere() => DisksHere()
-        ?.Where(vm => vm.Value.Replication is { Snapshot: not null } facts && facts.Home != self)
-        .Take(MaxReplicas)
-        .ToDictionary(vm => vm.Key.Value, vm => vm.Value.Replication!.Snapshot!.TakenAt);
+    private Dictionary<string, DateTimeOffset> ReplicasHere() =>
+        SnapshotsHere().Take(MaxReplicas).ToDictionary(replica => replica.Vm.Value, replica => replica.Snapshot.TakenAt);
 
     private static Item ItemOf(AlarmDto alarm) => new(
         alarm.Name,

@@ -20,11 +20,15 @@ public enum ProxmoxVmSection
 /// <param name="Value">The text after that colon.</param>
 public sealed record ProxmoxVmLine(ProxmoxVmSection Section, int Number, string? Key, string Value)
 {
+    /// <summary>The snapshot whose section it is in, or begins; null = none.</summary>
+    public string? Snapshot { get; init; }
+
     /// <summary>All lines except empty ones and comments. Any text is accepted: Proxmox VE also skips what it cannot parse.</summary>
     public static IEnumerable<ProxmoxVmLine> Read(string text)
     {
         var section = ProxmoxVmSection.Current;
         var number = 0;
+        string? snapshot = null;
         foreach (var line in text.Split('\n', StringSplitOptions.TrimEntries))
         {
             number++;
@@ -32,11 +36,13 @@ public sealed record ProxmoxVmLine(ProxmoxVmSection Section, int Number, string?
             var isHeader = line[0] == '[';
             if (isHeader)
                 section = line.ToLowerInvariant() is "[pending]" or "[pve:pending]" ? ProxmoxVmSection.Pending : ProxmoxVmSection.Other;
+            // The sections that Proxmox VE keeps for itself have a colon, as in [special:cloudinit].
+            if (isHeader) snapshot = section == ProxmoxVmSection.Other && !line.Contains(':') ? line.Trim('[', ']') : null;
             // A container's raw LXC settings may also be written with an equals sign.
             char[] separators = line.StartsWith("lxc.", StringComparison.Ordinal) ? [':', '='] : [':'];
             yield return !isHeader && line.Split(separators, 2, StringSplitOptions.TrimEntries) is [var key, var value]
-                ? new(section, number, key, value)
-                : new(section, number, null, "");
+                ? new(section, number, key, value) { Snapshot = snapshot }
+                : new(section, number, null, "") { Snapshot = snapshot };
         }
     }
 }

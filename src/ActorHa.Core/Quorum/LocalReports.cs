@@ -25,7 +25,8 @@ internal sealed class LocalReports
         GuestsListed report => v with { Listed = report },
         MissingResourcesReported report => v with { Lacks = v.Lacks.Looked(report.Missing, now) },
         FailoverLacksReported report => v with { FailoverLacks = v.FailoverLacks.Looked(report.Missing, now) },
-        StorageReported report => v with { Storage = report.Vms, UnmanagedReplicas = report.UnmanagedReplicas },
+        StorageReported report =>
+            v with { Storage = SenderClocks.WithArrivals(v, report, now), UnmanagedReplicas = report.UnmanagedReplicas },
         GuestHealthReported report => v with { Guests = report },
         SleepAbilityReported report => v with { CanSleep = report.CanSleep },
         HostHealthReported report => HostRecovery.HearOwn(v, report.Well, now) with { Well = report.Well, WhyUnwell = report.Detail },

@@ -40,11 +40,17 @@ public sealed record CopyTerms(string Snapshot, CopyNeed Need)
 
     /// <summary>The fewest older copies that must be destroyed; null if the new one would not fit even without them all.</summary>
     /// <param name="fitsWithout">Whether the new copy would fit without these.</param>
-    public IReadOnlyList<string>? GivingWay(Func<IReadOnlyList<string>, bool> fitsWithout) =>
-        Enumerable.Range(0, Replaceable.Length + 1).Select(count => Replaceable.Take(count).ToList()).FirstOrDefault(fitsWithout);
+    /// <param name="hasRenamedVolume">
+    /// Whether a copy has a volume that was renamed. It may share nothing with the current disk, so only an operator discards it.
+    /// </param>
+    public IReadOnlyList<string>? GivingWay(Func<IReadOnlyList<string>, bool> fitsWithout, Func<string, bool> hasRenamedVolume)
+    {
+        var older = Replaceable.Where(copy => !hasRenamedVolume(copy)).ToList();
+        return Enumerable.Range(0, older.Count + 1).Select(count => older.Take(count).ToList()).FirstOrDefault(fitsWithout);
+    }
 
-    /// <summary>The answer to a step whose copy does not fit.</summary>
-    public ReplicationAnswer WithoutRoom() => Need == CopyNeed.IfRoom
+    /// <summary>The answer to a step whose copy of so many bytes does not fit.</summary>
+    public ReplicationAnswer WithoutRoom(long bytes) => Need == CopyNeed.IfRoom
         ? ReplicationAnswer.Done with { Copied = CopyOutcome.NoRoom }
-        : new("less than a tenth of its pool would stay free");
+        : new($"a copy of {Sizes.Of(bytes)} would leave less than a tenth of its pool free");
 }

@@ -45,15 +45,11 @@ internal static class KeepingRules
     public static bool IsToStop(ClusterState s, VmName vm, VmReplication r, ReplicationStep step) =>
         step.Aside is not null && (MayBeNeeded(s, vm, r) || s.IsObserving);
 
-    /// <summary>The step for a copy that an operator has given up, or whose volumes were renamed and leave no room for new ones.</summary>
-    public static ReplicationStep? Discarding(ClusterState s, View v, VmReplication r)
+    /// <summary>The step for a copy that an operator has given up.</summary>
+    public static ReplicationStep? Discarding(View v, VmReplication r)
     {
         var own = r.On(v.Self);
-        if (own.GivenUp.FirstOrDefault(copy => copy != own.Outdated) is { } givenUp) return new(Discard) { Copy = givenUp };
-
-        var blocksTheJob = r.ReportOf(s, v.Self) is { Use: ReplicaUse.NoRoom } && own.Reported > r.Changed;
-        if (!blocksTheJob || !s.Host(r.Source).IsLiving || !v.Peer(r.Source).IsHeard) return null;
-        return own.Kept is [.., var newest] && MayGo(s, own, newest.Name) ? new(Discard) { Copy = newest.Name } : null;
+        return own.GivenUp.FirstOrDefault(copy => copy != own.Outdated) is { } givenUp ? new(Discard) { Copy = givenUp } : null;
     }
 
     /// <summary>What is recorded with a takeover, so that its unsent writes may later be given up.</summary>
@@ -81,6 +77,7 @@ internal static class KeepingRules
             (_, CopyOutcome.NoRoom) => $"{host} has no room for a copy of {vm}, so its unsent writes are given up",
             _ => $"{host} keeps the unsent writes of {vm} as the copy {step.Copy}",
         };
+        if (!answer.Left.IsEmpty) outcome += $"; it also has {PlainText.Short(string.Join(", ", answer.Left))}, which {vm} no longer lists";
         return answer.Replaced.IsEmpty ? outcome : $"{outcome}; it has destroyed {string.Join(", ", answer.Replaced)} to make room";
     }
 

@@ -27,7 +27,7 @@ public sealed record VmWritesStopped(VmName Vm, SourceStop? Stop) : Event
 internal static class LastWrites
 {
     /// <summary>Clocks that differ by more than this would make a stated loss too small.</summary>
-    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(5);
 
     /// <summary>Whether a snapshot is from after the last write that it can have, so that a clock is wrong.</summary>
     public static bool IsAhead(ReplicaSnapshot snapshot, DateTimeOffset lastWrite) => snapshot.TakenAt > lastWrite + ClockTolerance;

@@ -36,6 +36,8 @@ internal static class ReplicaReports
             ?? ReplicaSources.Ended(s, v, vm, r)
             ?? Abandoned(s, v, vm, r, facts)
             ?? UnsentWritesRules.Overwritten(s, v, vm, r, facts)
+            ?? VouchingRules.News(s, v, vm, r, facts)
+            ?? SenderClocks.News(s, v, vm, r, facts)
             ?? Report(s, v, vm, r, facts);
     }
 
@@ -69,11 +71,15 @@ internal static class ReplicaReports
     {
         if (facts is not { HasLocalDisks: true } || (facts.Home ?? r.Source) != r.Source || r.StepOf(s, v.Self) is not null) return null;
         var (self, end) = (v.Self, r.EndIn(s));
-        var (use, problem) = self == r.Source ? (ReplicaUse.None, Problem(s, r, facts)) : Judge(s, v, s.Config.Vms[vm], r, facts);
-        var report = new ReplicaReport(s.Host(self).Joined, use, problem, r.CurrentOn(self, facts.Snapshot))
+        var doubt = VouchingRules.DoubtOf(r, self, facts);
+        if (VouchingRules.IsAboutToVouch(s, v, r, doubt)) return null;
+
+        var (use, problem) = self == r.Source ? (ReplicaUse.None, Problem(s, r, facts)) : Judge(s, v, vm, r, facts);
+        var snapshot = doubt is null ? r.OnClockOf(self, r.CurrentOn(self, facts.Snapshot)) : null;
+        var report = new ReplicaReport(s.Host(self).Joined, use, problem, snapshot)
         {
             Former = r.FormerOn(self, facts.Snapshot),
-            LacksDisk = facts.LacksDisk,
+            LacksDisk = facts.LacksDisk || doubt is { IsStale: true },
         };
         var (known, hasSameCopies) = (r.ReportOf(s, self), Names(facts.Kept) == Names(r.On(self).Kept));
         // Once the source is lost, the snapshot decides between hosts, and says what an operator would give up.
@@ -88,14 +94,14 @@ internal static class ReplicaReports
         static string Names(IEnumerable<KeptCopy> copies) => string.Join(", ", copies.Select(copy => copy.Name));
     }
 
-    private static (ReplicaUse, string?) Judge(ClusterState s, View v, VmConfig config, VmReplication r, ReplicationFacts facts)
+    private static (ReplicaUse, string?) Judge(ClusterState s, View v, VmName vm, VmReplication r, ReplicationFacts facts)
     {
-        var self = v.Self;
-        if (facts.LacksRoom)
-            return (ReplicaUse.NoRoom, $"{self} has no room for the missing replicas beside its kept copies (actorha replica list)");
+        var (self, config) = (v.Self, s.Config.Vms[vm]);
+        if (ReplicaRoom.WhyNone(s, v, vm) is { } full) return (ReplicaUse.NoRoom, full);
         if (facts.Unreplicated is { } disks) return (ReplicaUse.None, PlainText.Short(disks));
         if (facts.Jobs.All(job => job.Target != self)) return (ReplicaUse.None, $"no replication job sends it to {self}");
-        if (r.CurrentOn(self, facts.Snapshot) is not { } snapshot)
+        if (VouchingRules.DoubtOf(r, self, facts) is { } doubt) return (ReplicaUse.None, doubt.Text);
+        if (r.OnClockOf(self, r.CurrentOn(self, facts.Snapshot)) is not { } snapshot)
             return (ReplicaUse.None, $"{self} has no snapshot of all its current disks");
         if (facts.HasSharedDisks && !config.MixedDisks)
             return (ReplicaUse.Move, "its shared disks would be newer than its replicated ones (mixed-disks = yes accepts that)");
@@ -103,8 +109,15 @@ internal static class ReplicaReports
         if (LastWrites.IsAhead(snapshot, end) && !IsOnlyRefreshed(s, r, self))
             return (ReplicaUse.Move, $"the clock of {r.Source} is ahead of that of {self}");
         return snapshot.TakenAt >= ZfsReplicaHosts.Oldest(config, end)
-            ? (ReplicaUse.Failover, null)
+            ? (ReplicaUse.Failover, MissingDetachedDisks(self, facts))
             : (ReplicaUse.Move, WhyOld(self, facts));
+    }
+
+    /// <summary>The guest does not need these to start, so it fails over without them.</summary>
+    private static string? MissingDetachedDisks(MemberName self, ReplicationFacts facts)
+    {
+        var names = facts.Volumes.Where(volume => volume is { Role: VolumeRole.Detached, IsMissing: true }).Select(volume => volume.Name);
+        return string.Join(", ", names) is [_, ..] list ? PlainText.Short($"{self} has no copy yet of the detached disk {list}") : null;
     }
 
     private static string WhyOld(MemberName self, ReplicationFacts facts) => facts.LookFailure is { } failure

@@ -11,9 +11,14 @@ internal static class ReplicaSources
     public static VmSourceChanged Changed(ClusterState s, View v, VmName vm, MemberName host, ReplicaSnapshot? newest)
     {
         var r = s.Vm(vm).Replication!;
-        if (r.On(host).Outdated is not null || r.CurrentOn(host, newest) is not { } snapshot) return new(vm, host, v.Wall, null, null);
+        var own = host == v.Self ? v.Storage.GetValueOrDefault(vm)?.Replication : null;
+        var isUnknown = r.On(host).Outdated is not null || (own is not null && VouchingRules.DoubtOf(r, host, own) is not null);
+        if (isUnknown || r.CurrentOn(host, newest) is not { } snapshot) return new(vm, host, v.Wall, null, null);
         if (r.CompleteIn(s) is { } complete && complete.Host == host && snapshot.TakenAt >= complete.Snapshot.TakenAt)
             return new(vm, host, v.Wall, snapshot, TimeSpan.Zero);
+
+        // Another host's report has the time on that host's clock already.
+        if (host == v.Self) snapshot = r.OnClockOf(host, snapshot)!;
         var recorded = r.EndIn(s)?.At ?? r.Takeover?.LastWrite;
         var lastWrite = recorded is { } time ? LastWrites.Corrected(v, r, time, snapshot) : v.Wall;
         if (LastWrites.IsAhead(snapshot, lastWrite)) return new(vm, host, v.Wall, snapshot, null);

@@ -26,11 +26,9 @@ internal static class ReplicaWarnings
         foreach (var (host, copy) in r.Hosts.Where(host => s.Host(host.Key).IsLiving))
         {
             if (copy.Failed is { } failed) yield return $"{host} could not {failed.Step.Describe(vm)}: {failed.Reason}";
-            if (r.ReportOf(s, host) is { Use: ReplicaUse.NoRoom }) yield return $"its job to {host} stays disabled until there is room";
+            if (r.ReportOf(s, host) is { Use: ReplicaUse.NoRoom }) yield return WaitingJobs.ForRoom(s, vm, r, host);
             if (copy.Outdated is null) continue;
-            if (copy.Failed is { Step.Aside: not null })
-                yield return $"its job to {host} stays disabled until that succeeds, "
-                    + $"or actorha replica discard {vm} {copy.Outdated} gives the unsent writes up";
+            if (copy.Failed is { Step.Aside: not null }) yield return WaitingJobs.ForUnkeptWrites(s, vm, r, host);
             yield return s.Vm(vm).Home == host
                 ? $"its configuration is on {host}, whose copy is outdated: do not migrate it, but move that file back to {r.Source}, "
                     + $"or {DrbdCopies.WayOut(vm, host.Value)}"

@@ -27,6 +27,12 @@ public sealed record ReplicationFacts
     /// <summary>The newest snapshot that all its replicated disks have on this host; null = none.</summary>
     public ReplicaSnapshot? Snapshot { get; init; }
 
+    /// <summary>When this agent first saw that snapshot; null unless it has seen it replace an older one. The core sets this.</summary>
+    public Instant? Arrived { get; init; }
+
+    /// <summary>The volumes that its jobs send.</summary>
+    public ImmutableArray<ReplicaVolume> Volumes { get; init; } = [];
+
     /// <summary>One of its replicated disks does not exist on this host, or its pool is not imported.</summary>
     public bool LacksDisk { get; init; }
 
@@ -38,9 +44,6 @@ public sealed record ReplicationFacts
 
     /// <summary>The copies that this host has kept after failovers, by name.</summary>
     public ImmutableArray<KeptCopy> Kept { get; init; } = [];
-
-    /// <summary>This host has no replica, and its pool has no room for all that are missing. See <see cref="HasRoom"/>.</summary>
-    public bool LacksRoom { get; init; }
 
     /// <summary>Why the hypervisor would refuse to migrate it; null = nothing is known.</summary>
     public string? Immovable { get; init; }

@@ -60,7 +60,7 @@ internal static class ReplicationRules
         if (!s.Host(v.Self).IsFit) return (MaySendInQuarantine(s, v, r) ? Migration(s, v, vm, r) : null) ?? protection;
 
         var data = v.Self == r.Source ? Migration(s, v, vm, r) ?? TakingBack(s, v, vm, r) : Takeover(s, v, vm, r);
-        return data ?? protection ?? JobRules.Enabling(s, v, vm, r) ?? LastRun(s, v, vm, r) ?? KeepingRules.Discarding(s, v, r);
+        return data ?? protection ?? JobRules.Enabling(s, v, vm, r) ?? LastRun(s, v, vm, r) ?? KeepingRules.Discarding(v, r);
     }
 
     /// <summary>A source in quarantine is not admitted for a long time, and a VM waits for its last writes.</summary>
@@ -91,7 +91,8 @@ internal static class ReplicationRules
 
         var oldest = r.CompleteIn(s) is { } complete && complete.Host == v.Self
             ? complete.Snapshot.TakenAt
-            : ZfsReplicaHosts.Oldest(s.Config.Vms[vm], LastWrites.PoweredUntil(s, v, r, facts.Snapshot));
+            : ZfsReplicaHosts.Oldest(s.Config.Vms[vm], LastWrites.PoweredUntil(s, v, r, r.OnClockOf(v.Self, facts.Snapshot)))
+                + r.AheadOf(v.Self);
         var isDoubtful = r.NotBefore is not null && r.CurrentOn(v.Self, facts.Snapshot) is null;
         var mayHaveUnsentWrites = isDoubtful || r.On(v.Self).Outdated is not null;
         return new(TakeOver)
@@ -170,7 +171,8 @@ internal static class ReplicationRules
         if (step.Action == TakeOver && (r.Source == step.Peer || r.Chosen == v.Self))
         {
             var changed = ReplicaSources.Changed(s, v, vm, v.Self, answer.Snapshot);
-            return Decision.Record("replica-used", changed.Describe(), [ended, changed, .. KeepingRules.Bound(s, r, changed)]);
+            var because = changed.Describe() + answer.DescribeLost(r);
+            return Decision.Record("replica-used", because, [ended, changed, .. KeepingRules.Bound(s, r, changed)]);
         }
         if (step.Aside is not null) return Decision.Record("replica-step", KeepingRules.Describe(v.Self, vm, step, answer), ended);
         if (step is { Action: Send, Peer: { } target } && answer.Snapshot is { } snapshot && HasStayedStopped(s, v, vm, r))

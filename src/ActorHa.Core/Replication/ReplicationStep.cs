@@ -7,8 +7,8 @@ public enum ReplicationAction
 {
     /// <summary>
     /// Make this host's replica the VM's disks: end pending receives, disable all its jobs, roll back to the newest common snapshot,
-    /// hold the disks (<see cref="DiskHolds"/>), and then move the configuration here. It fails before any change if this host lacks
-    /// something for the start. If the configuration is here already, no disk is rolled back.
+    /// hold the disks (<see cref="DiskHolds"/>), and then move the configuration here, and take out of it what these disks lack. It
+    /// fails before any change if this host lacks something for the start. If the configuration is here already, no disk is rolled back.
     /// </summary>
     TakeOver,
 
@@ -110,6 +110,23 @@ public sealed record ReplicationAnswer(string? Failure)
 
     /// <summary>The older copies that were destroyed to make room for that.</summary>
     public ImmutableArray<string> Replaced { get; init; } = [];
+
+    /// <summary>After keeping disks: the volumes that the guest's configuration no longer names, and that were left as they are.</summary>
+    public ImmutableArray<string> Left { get; init; } = [];
+
+    /// <summary>After a takeover: the snapshots that were taken out of the configuration, because these disks lack them.</summary>
+    public ImmutableArray<string> LostSnapshots { get; init; } = [];
+
+    /// <summary>The same for detached disks.</summary>
+    public ImmutableArray<string> LostDisks { get; init; } = [];
+
+    /// <summary>For the end of a takeover's entry; empty if the configuration has lost nothing.</summary>
+    internal string DescribeLost(VmReplication before)
+    {
+        var lost = LostSnapshots.Select(name => $"the snapshot {name}").Concat(LostDisks.Select(name => $"the detached disk {name}"));
+        var names = PlainText.Short(string.Join(", ", lost), 2000);
+        return names.Length == 0 ? "" : $"; it also loses {names}, which only {before.Source} has";
+    }
 }
 
 /// <summary>Carry out a step; answer with <see cref="VmReplicated"/>.</summary>

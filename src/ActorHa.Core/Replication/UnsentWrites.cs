@@ -41,7 +41,7 @@ internal static class UnsentWritesRules
                     + $"or take that choice back with actorha vm start {vm} --use-copy-on {r.Source}";
             // The jobs to an outdated copy are noted with that copy.
             var isAboutToEnable = !s.IsObserving && Outdated(r).IsEmpty && s.Config.Hosts.Keys.All(host => s.Host(host).IsLiving);
-            if (isAboutToEnable && r.HeldJobs is [var job, ..])
+            if (isAboutToEnable && !WaitsForRoom(s, r) && r.HeldJobs is [var job, ..])
                 return $"ActorHa has disabled the job {job} of {vm}: wait until it is enabled";
         }
         return null;
@@ -53,6 +53,7 @@ internal static class UnsentWritesRules
         var (events, note) = (new List<Event>(), "");
         foreach (var (vm, r) in Dropped(s, next))
         {
+            if (WaitsForRoom(s, r) && r.HeldJobs is [var job, ..]) note += $"; the job {job} of {vm} stays disabled for lack of room";
             var copies = Outdated(r);
             // A person may fail it over by hand while the cluster does not have it.
             if (!ReplicaSources.IsUp(s, v, r.Source)) copies = copies.SetItem(r.Source, KeptCopy.NameAt(v.Wall));
@@ -84,12 +85,20 @@ internal static class UnsentWritesRules
         var suspects = outdated.Select(copy => copy.Host).Union(notSentTo).ToList();
         var isDoubtful = restored is not null || suspects.Count > 0;
         List<Event> events = [new VmReplicationBegan(vm, source, isDoubtful ? v.Wall : null), .. outdated];
+        events.AddRange(VouchingRules.Begin(s, v, vm));
         if (noted is not null) events.Add(new UnsentWritesNoted(noted with { Copies = noted.Copies.Clear() }));
         var warning = suspects.Count == 0 ? "" : $"; {string.Join(" and ", suspects)} may have unsent writes";
         return Decision.Record("replica", $"{source} has the current data of {vm}{warning}", events);
 
         bool IsOverwritten(MemberName host) =>
-            ReplicaSources.IsUp(s, v, host) && facts.Jobs.Any(job => job.Target == host && job.IsEnabled);
+            ReplicaSources.IsUp(s, v, host) && facts.Jobs.Any(job => job.Target == host && job.IsEnabled && HasGotThrough(job));
+
+        // A job fails on disks that are held, so only a complete run counts there.
+        bool HasGotThrough(ReplicationJob job)
+        {
+            var held = restored?.On(job.Target).Outdated ?? noted?.Copies.GetValueOrDefault(job.Target);
+            return held is null || (job.LastRun is { } run && KeptCopy.IsBefore(held, run));
+        }
 
         // While the configuration is on an outdated host, the job for that host points to the source.
         IEnumerable<string> DisabledJobs(MemberName host) =>
@@ -113,6 +122,9 @@ internal static class UnsentWritesRules
         }
         return null;
     }
+
+    private static bool WaitsForRoom(ClusterState s, VmReplication r) =>
+        r.Hosts.Keys.Any(host => r.ReportOf(s, host) is { Use: ReplicaUse.NoRoom });
 
     private static ImmutableSortedDictionary<MemberName, string> Outdated(VmReplication r) =>
         r.Hosts.Where(host => host.Value.Outdated is not null).ToImmutableSortedDictionary(host => host.Key, host => host.Value.Outdated!);

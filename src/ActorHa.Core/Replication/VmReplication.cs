@@ -40,6 +40,10 @@ public sealed record VmReplication(MemberName Source, long Since)
     [Since("0.7.0")]
     public MemberName? Chosen { get; init; }
 
+    /// <summary>The source's volumes and their copies; null until every member can read that. See <see cref="VouchingRules"/>.</summary>
+    [Since("0.9.0")]
+    public Vouching? Vouched { get; init; }
+
     /// <summary>
     /// The host that is to become the source, whatever its copy lacks; null = none. A choice that was recorded before 0.7.0
     /// lasts only until the source's next boot.
@@ -72,6 +76,13 @@ public sealed record VmReplication(MemberName Source, long Since)
 
     /// <summary>A host's newest snapshot, if that is a replica of the current data.</summary>
     internal ReplicaSnapshot? CurrentOn(MemberName host, ReplicaSnapshot? newest) => newest == FormerOn(host, newest) ? null : newest;
+
+    /// <summary>How far the source's clock is known to be ahead of a host's.</summary>
+    internal TimeSpan AheadOf(MemberName host) => On(host).Clock is { } clock && clock.Sender == Source ? clock.Ahead : TimeSpan.Zero;
+
+    /// <summary>A snapshot that the source has sent to a host, with its time on that host's clock.</summary>
+    internal ReplicaSnapshot? OnClockOf(MemberName host, ReplicaSnapshot? sent) =>
+        sent is null ? null : sent with { TakenAt = sent.TakenAt - AheadOf(host) };
 
     /// <summary>What a host has reported in its present boot, and since a restore of the journal; null = nothing.</summary>
     public ReplicaReport? ReportOf(ClusterState s, MemberName host) =>
@@ -154,6 +165,10 @@ public sealed record HostReplica
     [Since("0.8.0")]
     public ImmutableArray<string> Bounded { get; init; } = [];
 
+    /// <summary>What it has found out about a sender's clock. Read it with <see cref="VmReplication.AheadOf"/>.</summary>
+    [Since("0.9.0")]
+    public SenderClock? Clock { get; init; }
+
     /// <summary>The last step that it has begun and not ended.</summary>
     public OpenStep? Step { get; init; }
 
@@ -167,7 +182,7 @@ public enum ReplicaUse
     /// <summary>Nothing: it is missing or incomplete.</summary>
     None,
 
-    /// <summary>Nothing, and a new one would not fit beside the kept copies.</summary>
+    /// <summary>Nothing, and a whole new one would not fit.</summary>
     NoRoom,
 
     /// <summary>A move, which brings it up to date first.</summary>
@@ -180,15 +195,15 @@ public enum ReplicaUse
 /// <summary>What a host says of its copy. A newer snapshot alone is not recorded, or every run of a job would be an entry.</summary>
 /// <param name="Incarnation">Its boot.</param>
 /// <param name="Use">What the copy is good for.</param>
-/// <param name="Problem">Why it is not good for a failover. From the source: what is wrong with its jobs. Null = nothing.</param>
-/// <param name="Snapshot">Its newest common snapshot at that time.</param>
+/// <param name="Problem">What the copy lacks. From the source: what is wrong with its jobs. Null = nothing.</param>
+/// <param name="Snapshot">Its newest common snapshot at that time, timed by its own clock.</param>
 public sealed record ReplicaReport(Incarnation Incarnation, ReplicaUse Use, string? Problem, ReplicaSnapshot? Snapshot)
 {
     /// <summary>See <see cref="VmReplication.FormerOn"/>.</summary>
     [Since("0.5.0")]
     public ReplicaSnapshot? Former { get; init; }
 
-    /// <summary>See <see cref="ReplicationFacts.LacksDisk"/>.</summary>
+    /// <summary>One of the disks does not exist there, or the volume with its name is stale.</summary>
     [Since("0.8.0")]
     public bool LacksDisk { get; init; }
 }

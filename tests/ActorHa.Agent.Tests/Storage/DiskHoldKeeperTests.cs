@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorHa.Agent.Storage;
 using ActorHa.Agent.Tests.Fencing;
 using ActorHa.Core;
@@ -54,6 +55,20 @@ public sealed class DiskHoldKeeperTests
         _isQuorate = true;
         await LookAsync(afterSeconds: 1);
         Assert.False(_pool.IsHeld);
+    }
+
+    [Fact]
+    public async Task The_hold_of_unsent_writes_outlasts_the_release_of_their_vm()
+    {
+        Enter(new VmReplicationBegan(Mail, Other, null), new VmCopyOutdated(Mail, Self, "1", []));
+        await LookAsync(afterSeconds: 0);
+
+        var copies = ImmutableSortedDictionary<MemberName, string>.Empty.Add(Self, "1");
+        Enter(new UnsentWritesNoted(new("proxmox", "101", copies) { Source = Other }), new VmReplicationEnded(Mail));
+        _state = _state with { Config = _state.Config with { Vms = _state.Config.Vms.Remove(Mail) } };
+        await LookAsync(afterSeconds: 61);
+
+        Assert.True(_pool.IsHeld);
     }
 
     [Fact]

@@ -74,7 +74,9 @@ public sealed class JournalLeaves
         new VmReplicaReported(Mail, B, new(I(1), ReplicaUse.Move, "too old", null), [new("20270114-120000", new(["pool/kept"]), 7)]),
         new ReplicationStepBegan(Mail, B, RunOf(B), new(ReplicationAction.TakeOver) { Peer = A, RollsBackFrom = DateTimeOffset.MaxValue }),
         new VmReplicaCompleted(Mail, new(B, I(1), new("run", DateTimeOffset.UnixEpoch))), new VmCopyOutdated(Mail, A, "1", ["101-0"]),
-        new UnsentWritesBounded(Mail, A, "1"),
+        new UnsentWritesBounded(Mail, A, "1"), new SenderClockMeasured(Mail, B, new(A, Sec(30))),
+        new VmVolumesVouched(
+            Mail, new(DateTimeOffset.UnixEpoch, [new("pool/a", 7, ["11"], new[] { A }.ToImmutableSortedDictionary(h => h, _ => "1"))])),
         new UnsentWritesNoted(new("proxmox", "101", new[] { A }.ToImmutableSortedDictionary(host => host, _ => "1"))),
         new VmMemoryOutdated(Mail), new UnusedDisksRecorded([new(A, [], DiskSet.Empty)]), new VmLeftUnsettled(Mail, "a block copy"),
         new ReplicationStepEnded(Mail, B, "too old"), new KeptCopyGivenUp(Mail, A, "20270114-120000", "ann"),

@@ -49,11 +49,11 @@ public sealed class CopyAsideTests : IAsyncLifetime
     }
 
     [NeedsFact("bash")]
-    public async Task A_required_copy_without_room_fails_and_the_disks_stay_held()
+    public async Task A_required_copy_without_room_fails_and_the_disks_are_held()
     {
         SetRoom(29);
-        await _node.HoldAsync();
-        Assert.Contains("less than a tenth", (await KeepAsync(CopyNeed.Required)).Failure, StringComparison.Ordinal);
+        var answer = await KeepAsync(CopyNeed.Required);
+        Assert.Contains("a copy of 1 MiB would leave less than a tenth", answer.Failure, StringComparison.Ordinal);
         Assert.Equal(Disks, _node.Volumes);
         Assert.Equal(Disks, _node.Held);
     }
@@ -74,8 +74,25 @@ public sealed class CopyAsideTests : IAsyncLifetime
     {
         SetRoom(available);
         foreach (var volume in KeptAs("7-1")) _node.Write($"tank/{volume}", "");
+        _node.Write("copied", string.Concat(KeptAs("7-1").Select(volume => $"tank/{volume} 7-1\n")));
         await KeepAsync(CopyNeed.IfRoom, replaceable: "7-1");
         Assert.Equal([.. kept.Split(' ').SelectMany(KeptAs), .. Disks], _node.Volumes);
+    }
+
+    [NeedsTheory("bash")]
+    [InlineData("__replicate_ID-0_100__\n", "7-2")]
+    [InlineData("", "7-1")]
+    public async Task A_copy_with_a_renamed_volume_does_not_give_way(string snapshotsOfSecondDisk, string kept)
+    {
+        _node.Write("tank/vm-ID-disk-1", snapshotsOfSecondDisk);
+        var terms = new CopyTerms($"__replicate_{_node.Id}-0_100__", CopyNeed.IfRoom);
+        await _node.DoAsync(new(ReplicationAction.Keep) { Copy = "7-1", Aside = terms });
+        _node.Write("tank/vm-ID-disk-1", "__replicate_ID-0_100__\n");
+        SetRoom(10);
+
+        await KeepAsync(CopyNeed.IfRoom, replaceable: "7-1");
+
+        Assert.Equal([.. KeptAs(kept), .. Disks], _node.Volumes);
     }
 
     [NeedsFact("bash")]
@@ -158,6 +175,7 @@ public sealed class CopyAsideTests : IAsyncLifetime
     private void AssertNothingIsLeft()
     {
         Assert.Equal(Disks, _node.Volumes);
-        Assert.All(Disks, disk => Assert.DoesNotContain("actorha-", File.ReadAllText(_node.At($"tank/{disk}")), StringComparison.Ordinal));
+        var snapshots = Disks.Select(disk => File.ReadAllText(_node.At($"tank/{disk}")));
+        Assert.All(snapshots, names => Assert.DoesNotContain("actorha-copying-", names, StringComparison.Ordinal));
     }
 }

@@ -57,6 +57,19 @@ public sealed class DiskHoldTests : IAsyncLifetime
         Assert.Equal(before, await SnapshotsAsync(BothDisks[0]));
     }
 
+    [NeedsTheory("bash")]
+    [InlineData("hosta", "vm-ID-disk-0 vm-ID-disk-1 vm-ID-disk-2 vm-ID-disk-3")]
+    [InlineData("hostb", "vm-ID-disk-0 vm-ID-disk-1")]
+    public async Task A_host_that_has_lost_the_guest_also_holds_the_volumes_that_a_job_would_destroy(string home, string held)
+    {
+        _node.Configure(home, "unused0: tank:vm-ID-disk-2");
+        foreach (var name in (string[])["disk-2", "disk-3", "cloudinit"]) _node.Write($"tank/vm-ID-{name}", "");
+
+        await _node.HoldAsync();
+
+        Assert.Equal(held, string.Join(' ', _node.Held));
+    }
+
     /// <summary>OpenZFS 2.1 renames the snapshot so.</summary>
     [NeedsFact("bash")]
     public async Task A_hold_ends_although_a_refused_receive_has_renamed_its_snapshot()

@@ -140,9 +140,9 @@ public sealed class ReplicationTests : IAsyncLifetime
         Assert.Null((await _node.DoAsync(Keep)).Failure);
         var facts = await _node.LookAsync();
         Assert.Equal([("7", 10L), ("7-1", 20L)], facts.Kept.Select(copy => (copy.Name, copy.Bytes)));
-        Assert.Equal((null, false), (facts.Snapshot, facts.LacksRoom));
+        Assert.Equal((null, null), (facts.Snapshot, ReplicaRoom.FullPool(facts.Volumes, [])));
         _node.Write("available", "219");
-        Assert.True((await _node.LookAsync()).LacksRoom);
+        Assert.Equal("tank", ReplicaRoom.FullPool((await _node.LookAsync()).Volumes, []));
 
         _node.Write("tank/vm-ID-disk-0", "__replicate_ID-0_300__\n");
         Assert.Null((await _node.DoAsync(Keep)).Failure);

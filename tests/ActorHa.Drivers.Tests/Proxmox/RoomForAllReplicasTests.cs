@@ -1,3 +1,4 @@
+using ActorHa.Core;
 using ActorHa.Testing;
 
 namespace ActorHa.Drivers.Tests.Proxmox;
@@ -32,8 +33,8 @@ public sealed class RoomForAllReplicasTests : IAsyncLifetime
     public async Task A_replica_has_room_if_all_have_and_a_tenth_of_the_pool_stays_free(int available, bool lacksRoom)
     {
         _node.Write("available", $"{available}");
-        var facts = await Task.WhenAll(Ids.Select(_node.LookAtAsync));
-        Assert.All(facts, one => Assert.Equal((20, lacksRoom), (Assert.Single(one.Kept).Bytes, one.LacksRoom)));
+        Assert.Equal(20, Assert.Single((await _node.LookAtAsync("101")).Kept).Bytes);
+        Assert.Equal((lacksRoom, lacksRoom), (await LacksRoomAsync("101"), await LacksRoomAsync("102")));
     }
 
     [NeedsFact("bash")]
@@ -42,7 +43,7 @@ public sealed class RoomForAllReplicasTests : IAsyncLifetime
         _node.Write("available", "25");
         _node.Write("tank/vm-101-disk-0", "__replicate_101-0_100__\n");
         _node.Write("tank/vm-101-disk-1", "");
-        Assert.False((await _node.LookAtAsync("102")).LacksRoom);
+        Assert.False(await LacksRoomAsync("102"));
     }
 
     [NeedsFact("bash")]
@@ -55,6 +56,12 @@ public sealed class RoomForAllReplicasTests : IAsyncLifetime
 
         var facts = await _node.LookAtAsync("101");
 
-        Assert.Equal((true, false), (facts.LacksDisk, facts.LacksRoom));
+        Assert.Equal((true, false), (facts.LacksDisk, await LacksRoomAsync("101")));
+    }
+
+    private async Task<bool> LacksRoomAsync(string id)
+    {
+        var (own, other) = (await _node.LookAtAsync(id), await _node.LookAtAsync(Ids.Single(one => one != id)));
+        return ReplicaRoom.FullPool(own.Volumes, [other.Volumes]) is not null;
     }
 }

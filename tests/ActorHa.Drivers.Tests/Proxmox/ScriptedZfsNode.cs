@@ -23,12 +23,16 @@ internal sealed class ScriptedZfsNode
         shopt -s nullglob
         case $call in
           'zfs list'*usb) echo "cannot open 'usb': pool I/O is currently suspended" >&2; exit 1 ;;
+          'zfs list'*name,guid*) for s in "${@:7}"; do printf '%s\tguid of %s\n' "$s" "${s#*@}"; done ;;
           'zfs list'*snapshot*) for v in tank/*; do sed "s|^|$v@|" "$v"; done ;;
           'zfs list'*)
             [ -d tank ] || { echo "cannot open 'tank': dataset does not exist" >&2; exit 1; }
-            printf 'tank\t-\t%s\t%s\t0\t-\n' "$(<used)" "$(<available)"
-            for v in tank/*; do printf '%s\t100\t10\t0\t0\t%s\n' "$v" "$(grep -x "$v" own-keys || echo -)"; done |
-              sed '/subvol/s/\t100/\t-/' ;;
+            printf 'tank\t-\t%s\t%s\t0\t-\t1\t-\n' "$(<used)" "$(<available)"
+            for v in tank/*; do
+              copy=$(sed -n "s|^$v ||p" copied)
+              printf '%s\t100\t10\t0\t0\t%s\t%s\t%s\n' "$v" "$(grep -x "$v" own-keys || echo -)" "guid of $v" "${copy:--}"
+            done | sed '/subvol/s/\t100/\t-/' ;;
+          'zfs set actorha:copy='*) echo "${3/copying/kept} ${2#*=}" >>copied ;;
           'zfs snapshot'*) for s in "${@:2}"; do echo "${s#*@}" >>"${s%@*}"; done ;;
           'zfs hold'*) printf '%s\n' "${@:3}" >>held ;;
           'zfs release'*) grep -qx "$3" held || { echo 'no such tag on this dataset' >&2; exit 1; }; sed -i "\|^$3\$|d" held ;;
@@ -65,6 +69,7 @@ internal sealed class ScriptedZfsNode
         Write("used", "0");
         Write("written", "4096\n");
         Write("own-keys", "");
+        Write("copied", "");
         Write("after-receiving", "");
         Write("pve/storage.cfg", "zfspool: tank\n\tpool tank\nnfs: nas\nlvmthin: thin\n");
         Write("pve/replication.cfg", "local: ID-0\n\ttarget hostb\n\tsource hosta\n");
@@ -92,6 +97,9 @@ internal sealed class ScriptedZfsNode
     public string[] Volumes => [.. Directory.GetFiles(At("tank")).Select(f => Plain(Path.GetFileName(f))).Order(StringComparer.Ordinal)];
 
     public bool HasVm => File.Exists(At($"pve/nodes/hostb/{Kind.Folder}/ID.conf"));
+
+    /// <summary>The VM's file on hostb.</summary>
+    public string VmFile => Plain(File.ReadAllText(At($"pve/nodes/hostb/{Kind.Folder}/ID.conf")));
 
     public string At(string name) => Path.Combine(_root, Real(name));
 
@@ -176,5 +184,5 @@ internal sealed class ScriptedZfsNode
 
     private string Real(string text) => text.Replace("ID", Id, StringComparison.Ordinal);
 
-    private string Plain(string text) => text.Replace(Id, "ID", StringComparison.Ordinal);
+    public string Plain(string text) => text.Replace(Id, "ID", StringComparison.Ordinal);
 }

@@ -92,9 +92,9 @@ public static class DirectedLimitsOfGuests
         }, 15, Libvirt with { Storage = StorageKind.LocalFile }),
         new("a replica's sender has a clock that is ahead", w =>
         {
-            A(w).Machine.WallError = TimeSpan.FromSeconds(20);
+            A(w).Machine.WallError = TimeSpan.FromSeconds(4);
             In(w, 15, () => w.Storage.Zfs.Guests[0].FailsAfter = 0);
-            In(w, 45, () => A(w).Machine.PowerOff(fence: false));
+            In(w, 35, () => A(w).Machine.PowerOff(fence: false));
         }, 60, Zfs),
         new("a stalled agent resumes a guest after observe mode has begun", w =>
         {

@@ -72,6 +72,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         }
 
         if (process.ByHand && IsOutdated(host)) return;
+        if (first.IsForeign && !process.ByHand) Breach($"{vm} starts on {host.Name} on the disks of another guest");
         var lost = _newest.Except(first.Writes.Intersect(second.Writes));
         var newest = first.Snapshots.LastOrDefault();
         var ahead = (_takenOverClockError ?? newest?.ClockError ?? TimeSpan.Zero) - host.Machine.WallError;
@@ -94,10 +95,10 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         if (isByPeople) GiveUp(disk, old);
     }
 
-    public void Discarded(string name, SimVolume?[] copy)
+    public void Discarded(string name, SimVolume?[] copy, bool wasRenamed)
     {
         var wasWithinBound = _withinBound.Exists(time => time.ToUnixTimeSeconds() == KeptCopy.TimeOf(name)?.ToUnixTimeSeconds());
-        var isAllowed = wasWithinBound && _config.Policies.UnsentWrites == UnsentWritesPolicy.KeepIfRoom;
+        var isAllowed = wasWithinBound && !wasRenamed && _config.Policies.UnsentWrites == UnsentWritesPolicy.KeepIfRoom;
         if (!_givenUp.Contains(name) && !isAllowed) Breach($"the copy {name} is discarded, though nobody has given it up");
         // Writes that are given up for lack of room stay on their disks until the next run.
         for (var disk = 0; disk < copy.Length; disk++) GiveUp(disk, copy[disk], mayStillExist: true);

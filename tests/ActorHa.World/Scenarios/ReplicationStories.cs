@@ -38,6 +38,8 @@ internal static class ReplicationStories
             case Word.Volume: mail.Zfs.WholeVolume = w.Seconds(2); break;
             case Word.Lose: mail.PoolOf(w.MemberAt(2)).Disks[1] = null; break;
             case Word.Pruned: Prune(w.MemberAt(2)); break;
+            case Word.Reused: mail.ReuseId(); break;
+            case Word.Cleared: mail.RemoveForeign(w.MemberAt(2)); break;
             case Word.Enable: mail.Jobs.ForEach(job => job.Switch(on: true, isByPeople: true)); break;
             case Word.Disable: mail.Jobs.Single(job => job.Target == w.MemberAt(2)).Switch(on: false, isByPeople: true); break;
             case Word.Discard: world.Admin.Command(new DiscardCopy(mail.Vm, Kept(), "operator")); break;
@@ -73,5 +75,5 @@ internal static class ReplicationStories
             copy[0]?.Writes.Contains(world.Wall - TimeSpan.FromTicks(world.Time.Now.Ticks) + second) == true;
     }
 
-    private enum Word { Works, Fails, Also, Small, Filled, Volume, Lose, Pruned, Enable, Disable, Discard }
+    private enum Word { Works, Fails, Also, Small, Filled, Volume, Lose, Pruned, Reused, Cleared, Enable, Disable, Discard }
 }

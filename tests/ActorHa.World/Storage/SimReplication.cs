@@ -25,6 +25,7 @@ public sealed class SimReplication
     private (SimMember Host, BootId Boot)? _lock;
     private long _ticks;
     private int _holds;
+    private int _volumes;
 
     /// <summary>It begins on its home, with complete replicas on up to two others.</summary>
     internal SimReplication(WorldModel world, VmName vm, int id, SimMember home)
@@ -63,6 +64,9 @@ public sealed class SimReplication
 
     internal ReplicationAudit Audit { get; }
 
+    /// <summary>Its definition, also while it is released; null until it was configured.</summary>
+    internal string? Definition => _definition;
+
     internal SimZfs Zfs => _world.Storage.Zfs;
 
     /// <summary>Whether a run holds the VM's migration lock.</summary>
@@ -96,6 +100,24 @@ public sealed class SimReplication
         foreach (var pool in Jobs.Select(job => PoolOf(job.Target)))
             if (!IsLocked && pool.Hold is null && current is not null && pool.Disks[1]?.Writes.IsSubsetOf(current.Writes) == true)
                 (pool.Disks[1], pool.LacksADiskSince) = (null, _world.Time.Now);
+    }
+
+    /// <summary>The guest is new, and has the ID of a destroyed one whose replicas were sent five minutes ago.</summary>
+    public void ReuseId()
+    {
+        var sent = _world.Wall - TimeSpan.FromMinutes(5);
+        var snapshot = new SimSnapshot(new($"__replicate_{Jobs[0].Id}_{sent.ToUnixTimeSeconds()}__", sent), Jobs[0].Id, TimeSpan.Zero);
+        Array.Fill(PoolOf(Home).Disks, SimVolume.Empty with { Number = ++_volumes });
+        foreach (var job in Jobs) Array.Fill(PoolOf(job.Target).Disks, SimVolume.Empty.With(snapshot) with { IsForeign = true });
+    }
+
+    /// <summary>A person destroys a host's volumes of the guest that had its ID before, and has the jobs run now.</summary>
+    public void RemoveForeign(SimMember host)
+    {
+        var disks = PoolOf(host).Disks;
+        for (var disk = 0; disk < 2; disk++)
+            if (disks[disk] is { IsForeign: true }) disks[disk] = null;
+        Mend();
     }
 
     /// <summary>The cause of failing runs is removed, and a person has the jobs run now.</summary>
@@ -148,6 +170,7 @@ public sealed class SimReplication
         for (var disk = 0; disk < 2; disk++)
         {
             var sent = PoolOf(source).Disks[disk]!.With(snapshot).Pruned(job.Id);
+            if (SharesNoSnapshot(target, disk, sent)) return false;
             if (IsRefused(target, disk, sent) || !Receive(target, disk, PoolOf(source).Disks[disk] = sent, isByPeople)) return false;
         }
 
@@ -184,7 +207,7 @@ public sealed class SimReplication
     internal void Set(SimMember host, int disk, SimVolume volume, bool isByPeople = false)
     {
         var old = PoolOf(host).Disks[disk];
-        PoolOf(host).Disks[disk] = volume;
+        PoolOf(host).Disks[disk] = volume with { Number = old?.Number ?? ++_volumes };
         if (old is not null) Audit.Overwritten(host, disk, old, isByPeople);
     }
 
@@ -216,6 +239,7 @@ public sealed class SimReplication
         {
             if (sent[disk] is not { } volume || !HavePools(source, target)) return "a volume does not exist";
             if (!Reaches(source, target) || FailsAfter == disk) return "the connection is broken";
+            if (SharesNoSnapshot(target, disk, volume)) return "No common base snapshot";
             if (IsRefused(target, disk, volume)) return "the dataset is busy";
             return Receive(target, disk, volume, isByPeople) ? null : "out of space";
         }
@@ -238,6 +262,10 @@ public sealed class SimReplication
             }
         }
     }
+
+    /// <summary>Replication.pm, <c>find_common_replication_snapshot</c>.</summary>
+    private bool SharesNoSnapshot(SimMember target, int disk, SimVolume sent) =>
+        PoolOf(target).Disks[disk] is { } own && own.IsForeign != sent.IsForeign;
 
     /// <summary>A receive destroys the snapshots that its sender lacks, and fails on a held one (OpenZFS, dmu_recv_end_check).</summary>
     private bool IsRefused(SimMember target, int disk, SimVolume sent) =>

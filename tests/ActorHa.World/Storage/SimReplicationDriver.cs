@@ -18,7 +18,7 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
         Snapshot = host.Machine.LacksPool ? null : _pool.Common,
         Kept = [.. _pool.Kept.Keys.Select(name => new KeptCopy(name, new([$"kept-{name}"]), 1))],
         LacksDisk = host.Machine.LacksPool || _pool.Disks.Contains(null),
-        LacksRoom = replication.Zfs.LacksRoom(host, _pool),
+        Volumes = [.. _pool.Disks.Select(Describe)],
     };
 
     public void Execute(ReplicationStep step, Action<ReplicationAnswer> answer) => Then(Moment, () =>
@@ -40,6 +40,21 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
         Failure = replication.Home == host ? job.Failure : null,
         LastRun = replication.LastRunOf(job, host),
     };
+
+    private ReplicaVolume Describe(SimVolume? own, int disk)
+    {
+        var name = $"tank/vm-{replication.Jobs[0].Id.Split('-')[0]}-disk-{disk}";
+        if (host.Machine.LacksPool) return new(name, VolumeRole.Written, Space: null) { IsMissing = true };
+        return new(name, VolumeRole.Written, replication.Zfs.SpaceOf(host))
+        {
+            Id = own is null ? null : $"{host.Name}-{own.Number}",
+            Snapshots = [.. own?.Snapshots.Select(one => $"{one.Job}-{one.Snapshot.TakenAt.UtcTicks}") ?? []],
+            NewestAt = own?.Snapshots.LastOrDefault()?.Snapshot.TakenAt,
+            IsMissing = own is null,
+            WholeBytes = own is not null || _pool.Kept.Values.Any(copy => copy[disk] is not null) ? SimZfs.VolumeSize : 0,
+            UsedBytes = own is not null || (disk == 1 && _pool.LacksADiskSince is not null) ? SimZfs.VolumeSize : 0,
+        };
+    }
 
     private void TakeOver(ReplicationStep step, Action<ReplicationAnswer> answer)
     {
@@ -137,7 +152,7 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
             if (_isStopped) result = new("the copying was stopped");
             if (result.Failure is null) PutAway(copy, inPlace, isCopied);
             var isGivenUp = result is { Failure: null, Copied: not CopyOutcome.NothingWritten } && !isCopied && step.Aside is not null;
-            if (isGivenUp) replication.Audit.Discarded(copy, inPlace);
+            if (isGivenUp) replication.Audit.Discarded(copy, [.. _pool.Disks], wasRenamed: false);
             // As in KeptZfsCopies, a disk that was renamed is a copy.
             var isRenamed = result.Copied == CopyOutcome.NothingWritten && _pool.Kept.ContainsKey(copy);
             answer(isRenamed ? ReplicationAnswer.Done : result);
@@ -147,9 +162,11 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
     private void CopyAside(CopyTerms terms, int volumes, Action<ReplicationAnswer, bool> end)
     {
         int VolumesOf(string copy) => _pool.Kept.GetValueOrDefault(copy)?.Count(disk => disk is not null) ?? 0;
-        if (terms.GivingWay(older => replication.Zfs.Fits(host, volumes, older.Sum(VolumesOf))) is not { } replaced)
+        var withoutRoom = terms.WithoutRoom(volumes * SimZfs.VolumeSize);
+        if (_pool.Hold is null) replication.Hold(host);
+        if (terms.GivingWay(older => replication.Zfs.Fits(host, volumes, older.Sum(VolumesOf)), _pool.Renamed.Contains) is not { } replaced)
         {
-            end(terms.WithoutRoom(), false);
+            end(withoutRoom, false);
             return;
         }
 
@@ -160,7 +177,7 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
         {
             var fits = replication.Zfs.Fits(host, volumes, destroyed: 0);
             if (fits && left > TimeSpan.Zero && !_isStopped) Then(Moment, () => Copy(left - Moment));
-            else end((fits ? ReplicationAnswer.Done : terms.WithoutRoom()) with { Replaced = [.. replaced] }, fits);
+            else end((fits ? ReplicationAnswer.Done : withoutRoom) with { Replaced = [.. replaced] }, fits);
         }
     }
 
@@ -169,6 +186,7 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
     {
         SimVolume?[] kept = [.. _pool.Disks.Select((disk, i) => isCopied || inPlace[i] is null ? disk : null)];
         if (kept.Any(disk => disk is not null)) _pool.Kept[copy] = kept;
+        if (_pool.Disks.Where((disk, i) => disk is not null && inPlace[i] is null).Any()) _pool.Renamed.Add(copy);
         for (var disk = 0; disk < inPlace.Length; disk++)
             if (inPlace[disk] is null) _pool.Disks[disk] = null;
         _pool.Hold = null;
@@ -176,7 +194,7 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
 
     private void Discard(string name)
     {
-        if (_pool.Kept.Remove(name, out var copy)) replication.Audit.Discarded(name, copy);
+        if (_pool.Kept.Remove(name, out var copy)) replication.Audit.Discarded(name, copy, wasRenamed: _pool.Renamed.Remove(name));
     }
 
     private string? Change(ReplicationStep step)

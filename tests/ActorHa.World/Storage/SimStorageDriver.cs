@@ -99,7 +99,8 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
     private void FollowHold(ClusterState s, SimReplication guest)
     {
         var need = DiskHolds.Of(s, guest.Vm, member.Name);
-        if (need == HoldNeed.None) guest.PoolOf(member).Hold = null;
+        var outlastsRelease = guest.Definition is { } definition && DiskHolds.OutlastsRelease(s, definition, member.Name);
+        if (need == HoldNeed.None && !outlastsRelease) guest.PoolOf(member).Hold = null;
         if (need != HoldNeed.Held)
         {
             _held.Remove(guest);

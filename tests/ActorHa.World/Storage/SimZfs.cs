@@ -60,9 +60,7 @@ public sealed class SimZfs(WorldModel world)
     /// <summary>Proxmox VE runs a node's jobs one at a time (pve-manager, API2::Replication, <c>run_jobs</c>).</summary>
     internal bool IsSending(SimMember host) => Guests.Exists(guest => guest.Home == host && guest.IsLocked);
 
-    /// <summary>See <see cref="ReplicationFacts.LacksRoom"/>.</summary>
-    internal bool LacksRoom(SimMember host, SimPool own) =>
-        own.Kept.Count > 0 && own.Disks.Contains(null) && !ReplicationFacts.HasRoom(Missing(host), Free(host), SizeOf(host));
+    internal PoolSpace SpaceOf(SimMember host) => new("tank", Free(host), SizeOf(host), "tank", Free(host));
 
     internal long Free(SimMember host) => SizeOf(host) - Used(host);
 
@@ -94,6 +92,9 @@ public sealed class SimPool
     /// <summary>The copies that were kept, by name.</summary>
     public SortedDictionary<string, SimVolume?[]> Kept { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The names of those that have a volume that was renamed.</summary>
+    internal HashSet<string> Renamed { get; } = [];
+
     /// <summary>The number of the held snapshot of its disks; null = they have none.</summary>
     public int? Hold { get; internal set; }
 
@@ -122,6 +123,12 @@ public sealed record SimVolume(ImmutableSortedSet<DateTimeOffset> Writes, Immuta
 {
     internal static readonly SimVolume Empty = new([], []);
 
+    /// <summary>Stands for the dataset's GUID, together with its host.</summary>
+    internal int Number { get; init; }
+
+    /// <summary>It is left over from a destroyed guest that had the same ID.</summary>
+    internal bool IsForeign { get; init; }
+
     /// <summary>The snapshots of all its holds. They are sent with the volume, but are held only where they were taken.</summary>
     internal ImmutableHashSet<int> HoldSnapshots { get; init; } = [];
 
@@ -139,6 +146,6 @@ public sealed record SimVolume(ImmutableSortedSet<DateTimeOffset> Writes, Immuta
     internal SimVolume RolledBack(ReplicaSnapshot to)
     {
         var index = Snapshots.FindLastIndex(one => one.Snapshot == to);
-        return new(Snapshots[index].Writes, Snapshots.GetRange(0, index + 1));
+        return new(Snapshots[index].Writes, Snapshots.GetRange(0, index + 1)) { IsForeign = IsForeign };
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 
 namespace ActorHa.Drivers.Storage.Zfs;
@@ -9,6 +10,12 @@ namespace ActorHa.Drivers.Storage.Zfs;
 /// <param name="Snapshots">The names of its snapshots.</param>
 internal sealed record ZfsVolume(string Dataset, long Size, long Used, IReadOnlyList<string> Snapshots)
 {
+    /// <summary>The dataset's GUID.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>The kept copy for which ActorHa has copied it; null = none.</summary>
+    public string? CopiedFor { get; init; }
+
     /// <summary>The part of <see cref="Used"/> that is only reserved for later writes.</summary>
     public long Reserved { get; init; }
 
@@ -37,12 +44,14 @@ internal sealed record ZfsPool(string Dataset, long Used, long Available, IReadO
 /// <summary>This host's ZFS. All calls block, and throw <see cref="IOException"/> when <c>zfs</c> fails.</summary>
 internal sealed class ZfsPools(StorageSystem system, string program)
 {
-    private const string Columns = "name,volsize,used,available,usedbyrefreservation,encryptionroot";
+    private const string CopyProperty = "actorha:copy";
+    private const string Columns = $"name,volsize,used,available,usedbyrefreservation,encryptionroot,guid,{CopyProperty}";
 
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(30), ChangeTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
 
     private readonly ExpiringCache<ZfsPool?> _lists = new(system.Time, Lifetime, Lifetime);
+    private readonly ConcurrentDictionary<string, (string Id, Dictionary<string, string> BySnapshot)> _guids = new();
     private int _generation;
 
     /// <summary>Null if it does not exist, or is not imported. Callers share an answer until <see cref="Forget"/>, 2 s at most.</summary>
@@ -60,6 +69,21 @@ internal sealed class ZfsPools(StorageSystem system, string program)
         {
             return null;
         }
+    }
+
+    /// <summary>The GUIDs of these snapshots, without those that are gone by now. Each is asked for once.</summary>
+    public List<string> GuidsOf(ZfsVolume volume, List<string> snapshots)
+    {
+        var names = snapshots.ConvertAll(snapshot => $"{volume.Dataset}@{snapshot}");
+        var known = _guids.TryGetValue(volume.Dataset, out var last) && last.Id == volume.Id ? last.BySnapshot : [];
+        if (!names.TrueForAll(known.ContainsKey))
+        {
+            var result = system.Run(ListTimeout, [program, "list", "-Hp", "-t", "snapshot", "-o", "name,guid", .. names]);
+            var isOneGone = result.Errors.Contains("does not exist", StringComparison.Ordinal);
+            known = Rows(isOneGone ? result.Output : StorageSystem.Checked(program, result), '\t', 2).ToDictionary(r => r[0], r => r[1]);
+            _guids[volume.Dataset] = (volume.Id, known);
+        }
+        return [.. names.Select(known.GetValueOrDefault).OfType<string>()];
     }
 
     /// <summary>Whether anything was written to a dataset since one of its snapshots. An unclear answer counts as yes.</summary>
@@ -111,6 +135,9 @@ internal sealed class ZfsPools(StorageSystem system, string program)
 
     public void Rename(string dataset, string to) => Change("rename", dataset, to);
 
+    /// <summary>See <see cref="ZfsVolume.CopiedFor"/>.</summary>
+    public void MarkAsCopied(string dataset, string copy) => Change("set", $"{CopyProperty}={copy}", dataset);
+
     /// <summary>Frees the space that is reserved for later writes.</summary>
     public void DropReservation(string dataset) => Change("set", "refreservation=none", dataset);
 
@@ -139,7 +166,7 @@ internal sealed class ZfsPools(StorageSystem system, string program)
     {
         var result = system.Run(ListTimeout, [program, "list", "-Hp", "-t", "filesystem,volume", "-d", "1", "-o", Columns, pool]);
         if (result.ExitCode != 0 && result.Errors.Contains($"'{pool}': dataset does not exist", StringComparison.Ordinal)) return null;
-        var rows = Rows(StorageSystem.Checked(program, result), '\t', 6);
+        var rows = Rows(StorageSystem.Checked(program, result), '\t', 8);
         var own = rows.Find(row => row[0] == pool) ?? throw new IOException($"zfs does not list {pool}");
         // Names alone are listed without reading each snapshot.
         var names = system.Ask(ListTimeout, program, "list", "-H", "-t", "snapshot", "-d", "2", "-o", "name", "-s", "name", pool);
@@ -147,6 +174,8 @@ internal sealed class ZfsPools(StorageSystem system, string program)
         var volumes = rows.Where(row => row != own)
             .Select(r => new ZfsVolume(r[0], r[1] == "-" ? 0 : Bytes(r[1]), Bytes(r[2]), [.. snapshots[r[0]]])
             {
+                Id = r[6],
+                CopiedFor = r[7] == "-" ? null : r[7],
                 Reserved = Bytes(r[4]),
                 IsEncryptionRoot = r[5] == r[0],
             });

@@ -85,6 +85,15 @@ internal sealed class ProxmoxClusterFiles(string root, MemberName self)
     /// <exception cref="IOException">Proxmox's membership is changing, or the file has moved meanwhile.</exception>
     internal void MoveHere(string id, MemberName from) => File.Move(PathOf(from, id), PathOf(self, id), overwrite: true);
 
+    /// <summary>Replaces the configuration of a stopped guest on this node. As in Proxmox's programs, nobody reads half of it.</summary>
+    /// <exception cref="UnauthorizedAccessException">Proxmox has no quorum here.</exception>
+    internal void Replace(string id, string text)
+    {
+        var beside = $"{PathOf(self, id)}.tmp.{Environment.ProcessId}";
+        File.WriteAllText(beside, text);
+        File.Move(beside, PathOf(self, id), overwrite: true);
+    }
+
     /// <summary>
     /// Whether Proxmox has quorum here. Like Proxmox's programs, which start nothing without it, this checks the owner's write permission.
     /// Writes may still fail for some seconds after quorum has returned.

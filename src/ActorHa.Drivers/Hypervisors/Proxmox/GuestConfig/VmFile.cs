@@ -27,12 +27,15 @@ internal sealed class VmFile
     /// <param name="text">The file's content.</param>
     internal VmFile(MemberName node, string text)
     {
-        Node = node;
+        (Node, Text) = (node, text);
         _settings = new(ProxmoxVmLine.Read(text));
     }
 
     /// <summary>The node whose directory has the file.</summary>
     internal MemberName Node { get; }
+
+    /// <summary>The file's content, with its snapshots.</summary>
+    internal string Text { get; }
 
     internal ProxmoxGuestKind Kind { get; init; } = ProxmoxGuestKind.Vm;
 

@@ -1,19 +1,18 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
-using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Drivers.Storage.Zfs;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
-/// <summary>A volume of a kept copy, with the dataset that it was and the ID of its guest.</summary>
-internal sealed record KeptZfsVolume(string Copy, string Original, string Guest, ZfsVolume Volume);
+/// <summary>A volume of a kept copy, with the dataset that it was.</summary>
+internal sealed record KeptZfsVolume(string Copy, string Original, ZfsVolume Volume);
 
 /// <summary>
 /// A VM's outdated volumes under the names <c>actorha-kept-COPY-vm-ID-disk-N</c>. Proxmox lists only volumes whose names begin with
 /// their owner, so no job overwrites or removes these.
 /// </summary>
-internal sealed partial class KeptZfsCopies(ProxmoxClusterFiles files, ZfsPools zfs, ZfsCopier copier, MemberName self, Action<string> log)
+internal sealed partial class KeptZfsCopies(ZfsPools zfs, ZfsCopier copier, MemberName self, Action<string> log)
 {
     /// <summary>See <see cref="ReplicationFacts.Kept"/>.</summary>
     internal ImmutableArray<KeptCopy> Of(ReplicatedVm vm) =>
@@ -22,29 +21,43 @@ internal sealed partial class KeptZfsCopies(ProxmoxClusterFiles files, ZfsPools 
             .Select(copy => new KeptCopy(copy.Key, new(copy.Select(volume => volume.Dataset)), copy.Sum(volume => volume.Used))),
     ];
 
-    /// <summary>The kept volumes of all guests, in the pools that this one may use.</summary>
-    internal IEnumerable<KeptZfsVolume> AllVolumes(ReplicatedVm vm) =>
-        from pool in Pools(vm)
+    /// <summary>The guest's kept volumes.</summary>
+    internal IEnumerable<KeptZfsVolume> Volumes(ReplicatedVm vm) =>
+        from pool in vm.PoolsIn(zfs, self)
         from volume in pool.Volumes
         let name = KeptName().Match(volume.Name)
-        where name.Success
-        select new KeptZfsVolume(name.Groups[1].Value, $"{pool.Dataset}/{name.Groups[2].Value}", name.Groups[3].Value, volume);
+        where name.Success && name.Groups[3].Value == vm.Id
+        select new KeptZfsVolume(name.Groups[1].Value, $"{pool.Dataset}/{name.Groups[2].Value}", volume);
 
     /// <summary>See <see cref="ReplicationAction.Keep"/>. No disk changes before the copies are complete or given up.</summary>
-    internal ReplicationAnswer Keep(ReplicatedVm vm, ReplicationStep step, CancellationToken cancel)
+    /// <param name="vm">The guest.</param>
+    /// <param name="step">The step.</param>
+    /// <param name="hold">Is called before the disks are copied.</param>
+    /// <param name="cancel">Ends the copying.</param>
+    internal ReplicationAnswer Keep(ReplicatedVm vm, ReplicationStep step, Action hold, CancellationToken cancel)
     {
         var copy = Check(vm, step.Copy);
         if (vm.File.Node == self) throw new IOException($"Proxmox has VM {vm.Id} on {self}, so its disks here are the current ones");
         if (vm.File.IsMigrating) throw new IOException($"Proxmox is migrating VM {vm.Id}, and may need its disks here");
 
-        var answer = step.Aside is { Need: not CopyNeed.None } terms ? CopyAside(vm, copy, terms, cancel) : ReplicationAnswer.Done;
+        var answer = ReplicationAnswer.Done;
+        if (step.Aside is { Need: not CopyNeed.None } terms)
+        {
+            hold();
+            answer = CopyAside(vm, copy, terms, cancel);
+        }
         if (answer.Failure is not null) return answer;
         cancel.ThrowIfCancellationRequested();
 
-        foreach (var volume in Unkept(vm, copy).FindAll(volume => !KeepsItsName(vm, volume, step.Aside))) PutAway(vm, volume, copy);
+        var volumes = Unkept(vm, copy).ToLookup(volume => FateOf(vm, volume, step.Aside));
+        foreach (var volume in volumes[Fate.Destroyed]) zfs.Destroy(volume.Dataset);
+        foreach (var volume in volumes[Fate.Renamed]) Rename(volume, copy);
+        foreach (var volume in volumes[Fate.Left]) Leave(vm, volume);
+
         var kept = Volumes(vm).Where(kept => kept.Copy == copy).ToList();
         foreach (var one in kept) zfs.DropReservation(one.Volume.Dataset);
-        return kept.Count > 0 && answer.Copied == CopyOutcome.NothingWritten ? ReplicationAnswer.Done : answer;
+        if (kept.Count > 0 && answer.Copied == CopyOutcome.NothingWritten) answer = ReplicationAnswer.Done;
+        return answer with { Left = [.. volumes[Fate.Left].Select(volume => volume.Dataset)] };
     }
 
     /// <summary>See <see cref="ReplicationFacts.LacksRoomForCopy"/>.</summary>
@@ -66,49 +79,65 @@ internal sealed partial class KeptZfsCopies(ProxmoxClusterFiles files, ZfsPools 
     {
         using var turn = copier.AwaitTurn(cancel);
         zfs.Forget();
-        copier.RemoveUnfinished(Pools(vm));
-        var volumes = Unkept(vm, copy).FindAll(volume => KeepsItsName(vm, volume, terms));
+        copier.RemoveUnfinished(vm.PoolsIn(zfs, self));
+        var volumes = Unkept(vm, copy).FindAll(volume => FateOf(vm, volume, terms) == Fate.Copied);
         var kept = Volumes(vm).ToLookup(kept => kept.Copy, kept => kept.Volume);
         if (!kept.Contains(copy) && !volumes.Exists(volume => zfs.HasWrites(volume.Dataset, terms.Snapshot)))
             return ReplicationAnswer.Done with { Copied = CopyOutcome.NothingWritten };
 
-        if (terms.GivingWay(names => copier.Fits(volumes, [.. names.SelectMany(name => kept[name])])) is not { } replaced)
-            return terms.WithoutRoom();
+        var withoutRoom = terms.WithoutRoom(volumes.Sum(volume => volume.Content));
+        if (terms.GivingWay(FitsWithout, HasRenamedVolume) is not { } replaced) return withoutRoom;
 
         foreach (var name in replaced) Discard(vm, name);
         var isCopied = copier.TryCopy(volumes, copy, volume => KeptAs(volume, copy), cancel);
-        return (isCopied ? ReplicationAnswer.Done : terms.WithoutRoom()) with { Replaced = [.. replaced] };
+        return (isCopied ? ReplicationAnswer.Done : withoutRoom) with { Replaced = [.. replaced] };
+
+        bool FitsWithout(IReadOnlyList<string> names) => copier.Fits(volumes, [.. names.SelectMany(name => kept[name])]);
+
+        bool HasRenamedVolume(string name) => kept[name].Any(volume => volume.CopiedFor != name);
     }
 
     /// <summary>
-    /// Whether the job can send differences to a volume. It stops for good at one without a common snapshot, and destroys one that the
-    /// guest no longer has.
+    /// The job sends differences to a volume with the common snapshot, and stops for good at one without. It destroys a volume that it no
+    /// longer sends, if that has one of its snapshots (<c>prepare_local_job</c> in pve-manager).
     /// </summary>
-    private static bool KeepsItsName(ReplicatedVm vm, ZfsVolume volume, CopyTerms? terms) =>
-        terms is not null
-        && vm.Disks.Exists(disk => disk.Dataset == volume.Dataset)
-        && volume.Snapshots.Contains(terms.Snapshot)
-        && !volume.IsEncryptionRoot;
+    private Fate FateOf(ReplicatedVm vm, ZfsVolume volume, CopyTerms? terms)
+    {
+        // The cloud-init volume has no writes of the guest, and Proxmox migrates no VM to a node that still has it.
+        if (vm.IsCloudInit(volume)) return Fate.Destroyed;
+        var role = vm.RoleOf(volume.Dataset);
+        if (terms is null || !volume.Snapshots.Contains(terms.Snapshot))
+        {
+            var isMemory = volume.Name.StartsWith($"vm-{vm.Id}-state-", StringComparison.Ordinal);
+            if (role == VolumeRole.Written || isMemory) return Fate.Renamed;
+            return role is null ? Fate.Left : Fate.Unchanged;
+        }
+
+        if (role is not null && volume.IsEncryptionRoot) return Fate.Renamed;
+        if (role == VolumeRole.Written) return Fate.Copied;
+        // A disk may have been detached or deleted after its last writes.
+        if (!zfs.HasWrites(volume.Dataset, terms.Snapshot)) return Fate.Unchanged;
+        return role is null ? Fate.Renamed : Fate.Copied;
+    }
 
     /// <summary>The guest's volumes that this copy lacks. A step that is repeated has kept some already.</summary>
     private List<ZfsVolume> Unkept(ReplicatedVm vm, string copy)
     {
-        var all = Pools(vm).SelectMany(pool => pool.Volumes).ToList();
-        var datasets = all.Select(volume => volume.Dataset).ToHashSet();
-        return all.FindAll(volume => ProxmoxVolume.BelongsTo(vm.Id, volume.Name) && !datasets.Contains(KeptAs(volume, copy)));
+        var kept = Volumes(vm).Select(kept => kept.Volume.Dataset).ToHashSet();
+        return vm.OwnedIn(zfs, self).FindAll(volume => !kept.Contains(KeptAs(volume, copy)));
     }
 
-    private void PutAway(ReplicatedVm vm, ZfsVolume volume, string copy)
+    private void Rename(ZfsVolume volume, string copy)
     {
-        // The cloud-init volume has no writes of the guest, and Proxmox migrates no VM to a node that still has it.
-        if (volume.Name == $"vm-{vm.Id}-cloudinit")
-        {
-            zfs.Destroy(volume.Dataset);
-            return;
-        }
-
         zfs.Rename(volume.Dataset, KeptAs(volume, copy));
         log($"{volume.Dataset} may have writes that were never replicated: it is kept as {KeptAs(volume, copy)}");
+    }
+
+    /// <summary>A run that was interrupted has left its snapshot, for which the job would destroy the disk's only copy.</summary>
+    private void Leave(ReplicatedVm vm, ZfsVolume volume)
+    {
+        foreach (var run in vm.RunsOn(volume)) zfs.DestroySnapshot($"{volume.Dataset}@{run.Name}");
+        log($"VM {vm.Id} no longer lists {volume.Dataset}, which stays on {self}");
     }
 
     private static string KeptAs(ZfsVolume volume, string copy) => $"{volume.Parent}/actorha-kept-{copy}-{volume.Name}";
@@ -122,18 +151,28 @@ internal sealed partial class KeptZfsCopies(ProxmoxClusterFiles files, ZfsPools 
         return copy;
     }
 
-    /// <summary>The VM's pools, and this node's others that work, because its disks may have changed their storage since.</summary>
-    private List<ZfsPool> Pools(ReplicatedVm vm)
-    {
-        var own = vm.Disks.Select(disk => disk.Pool).Distinct().ToList();
-        return [.. own.Select(zfs.Find).Concat(files.ZfsPoolsOf(self).Except(own).Select(zfs.FindIfWorking)).OfType<ZfsPool>()];
-    }
-
-    private IEnumerable<KeptZfsVolume> Volumes(ReplicatedVm vm) => AllVolumes(vm).Where(kept => kept.Guest == vm.Id);
-
     [GeneratedRegex(@"^[0-9-]+\z")]
     private static partial Regex CopyName();
 
     [GeneratedRegex("^actorha-kept-([0-9-]+)-((?:vm|subvol)-([0-9]+)-.*)")]
     private static partial Regex KeptName();
+
+    /// <summary>What becomes of a volume on a host whose disks are outdated.</summary>
+    private enum Fate
+    {
+        /// <summary>It keeps its name, and is copied aside.</summary>
+        Copied,
+
+        /// <summary>It becomes part of the copy.</summary>
+        Renamed,
+
+        /// <summary>The guest has not written to it.</summary>
+        Unchanged,
+
+        /// <summary>The guest no longer lists it, and no other host may have it.</summary>
+        Left,
+
+        /// <summary>Proxmox writes it anew.</summary>
+        Destroyed,
+    }
 }

@@ -19,10 +19,13 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
     private readonly ZfsCopier _copier;
     private readonly KeptZfsCopies _kept;
     private readonly ZfsHolds _holds;
-    private readonly ReplicaSpaceCheck _poolSpace;
+    private readonly ReplicaVolumes _volumes;
     private readonly ReplicationStepWaiter _waits;
     private readonly ConcurrentDictionary<string, SingleFlightWorker<ReplicationFacts>> _replicaLooks = new();
     private readonly ConcurrentDictionary<string, Lock> _steps = new();
+
+    /// <summary>The guests whose disks are being kept. That step can take hours, and holds them itself.</summary>
+    private readonly ConcurrentDictionary<string, bool> _keeping = new();
 
     internal ProxmoxReplicator(ProxmoxContext pve, IProxmoxGuests guests, ProxmoxMigrations migrations)
     {
@@ -30,9 +33,9 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
         _migrations = migrations;
         _zfs = new(new StorageSystem(), pve.Options.Zfs);
         _copier = new(_zfs, pve.ZfsCopyLock, pve.Log);
-        _kept = new(pve.Files, _zfs, _copier, pve.Self, pve.Log);
+        _kept = new(_zfs, _copier, pve.Self, pve.Log);
         _holds = new(pve.Files, _zfs, pve.Self, pve.Log);
-        _poolSpace = new(pve.Options.Directory, _zfs, _kept, pve.Self);
+        _volumes = new(_zfs, _kept, pve.Self);
         _waits = new(pve.Options);
         _checks = new(pve, guests, _waits);
         _takeover = new(pve, _zfs, _holds, _waits, _checks);
@@ -73,7 +76,17 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
     /// <inheritdoc/>
     public Task HoldDisksAsync(VmDefinition definition, CancellationToken cancel) => OnThreadAsync(() =>
     {
-        lock (_steps.GetOrAdd(definition.Text, _ => new())) _holds.Hold(_pve.ReplicationOf(definition.Text));
+        var step = _steps.GetOrAdd(definition.Text, _ => new());
+        while (!step.TryEnter(TimeSpan.FromSeconds(1)))
+            if (_keeping.ContainsKey(definition.Text)) return;
+        try
+        {
+            _holds.Hold(_pve.ReplicationOf(definition.Text));
+        }
+        finally
+        {
+            step.Exit();
+        }
     }, cancel);
 
     /// <inheritdoc/>
@@ -117,7 +130,7 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
             LacksDisk = vm.Disks.Exists(disk => disk.In(_zfs) is null),
             Kept = _kept.Of(vm),
             LacksRoomForCopy = _kept.LacksRoomForCopy(vm),
-            LacksRoom = _poolSpace.IsLacking(vm),
+            Volumes = _volumes.Of(vm),
             // The configuration may have moved while zfs was running.
             Home = isCurrent && _pve.Files.Find(id)?.Node == vm.File.Node ? vm.File.Node : null,
         };
@@ -127,8 +140,7 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
     {
         _waits.AwaitChanges(id, cancel);
         _zfs.Forget();
-        if (step.Action == ReplicationAction.TakeOver)
-            return ReplicationAnswer.Done with { Snapshot = _takeover.TakeOver(id, step, cancel) };
+        if (step.Action == ReplicationAction.TakeOver) return _takeover.TakeOver(id, step, cancel);
         // A failure must not be reported while an earlier agent's migration can still succeed.
         while (step.Action == ReplicationAction.Migrate && _pve.Tasks.IsMigratingAsync(id).GetAwaiter().GetResult())
             Task.Delay(ProxmoxMigrations.ProgressEvery, cancel).GetAwaiter().GetResult();
@@ -161,14 +173,19 @@ internal sealed class ProxmoxReplicator : IReplicatesDisks, IHoldsDisks
         _checks.MustBeStopped(vm.Id);
         try
         {
-            var answer = _kept.Keep(vm, step, cancel);
-            // A disk that has kept its name may have a hold from its time as the current one, which would make the job fail.
+            _keeping[vm.Id] = true;
+            var answer = _kept.Keep(vm, step, () => _holds.HoldUnlessHeld(vm), cancel);
+            // The hold of a disk that has kept its name would make the job fail.
             if (answer.Failure is null) _holds.End(vm);
             return answer;
         }
         catch (OperationCanceledException)
         {
             return new("the copying was stopped, because these disks may be needed");
+        }
+        finally
+        {
+            _keeping.TryRemove(vm.Id, out _);
         }
     }
 

@@ -8,8 +8,8 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 internal sealed class ReplicaTakeover(
     ProxmoxContext pve, ZfsPools zfs, ZfsHolds holds, ReplicationStepWaiter waits, ReplicationPreconditions checks)
 {
-    /// <summary>See <see cref="ReplicationAction.TakeOver"/>. Returns the common snapshot.</summary>
-    internal ReplicaSnapshot? TakeOver(string id, ReplicationStep step, CancellationToken cancel)
+    /// <summary>See <see cref="ReplicationAction.TakeOver"/>.</summary>
+    internal ReplicationAnswer TakeOver(string id, ReplicationStep step, CancellationToken cancel)
     {
         if (pve.ReplicationOf(id).File.Node == pve.Self)
         {
@@ -19,7 +19,7 @@ internal sealed class ReplicaTakeover(
             {
                 Hold(own);
                 CreateCloudInit(own);
-                return own.CommonSnapshot(zfs);
+                return RemoveLostEntries(id, rolledBackTo: null) with { Snapshot = own.CommonSnapshot(zfs) };
             }
         }
 
@@ -42,7 +42,7 @@ internal sealed class ReplicaTakeover(
             throw new IOException($"a run of its job has changed the disks of VM {id} meanwhile");
 
         // Cached pages outlast a rollback and a receive (OpenZFS issue 10931). Proxmox mounts the file system again at the start.
-        foreach (var disk in vm.Disks.Where(disk => disk.IsFileSystem)) zfs.Unmount(disk.Dataset);
+        foreach (var disk in vm.Volumes.Where(disk => disk.IsFileSystem && disk.In(zfs) is not null)) zfs.Unmount(disk.Dataset);
 
         if (vm.File.HasSavedMemory)
         {
@@ -56,13 +56,34 @@ internal sealed class ReplicaTakeover(
         if (pve.Relocator.MoveHere(id, WhyNotFetch, cancel) is { } refusal) throw new IOException(refusal.Why);
         pve.Network.Fetched(id);
         CreateCloudInit(vm);
-        return common;
+        return RemoveLostEntries(id, target) with { Snapshot = common };
+    }
+
+    /// <summary>Makes the file agree with the disks. A failure does not keep the guest down: its job then names what is missing.</summary>
+    private ReplicationAnswer RemoveLostEntries(string id, ReplicaSnapshot? rolledBackTo)
+    {
+        var answer = ReplicationAnswer.Done;
+        try
+        {
+            if (pve.Files.Find(id, pve.Self) is not { } file || file.Node != pve.Self) return answer;
+            var lost = new LostEntries(new(id, file, pve.Files), zfs, rolledBackTo);
+            if (string.Join(", ", lost.Snapshots.Concat(lost.Disks)) is not [_, ..] names) return answer;
+            answer = answer with { LostSnapshots = [.. lost.Snapshots], LostDisks = [.. lost.Disks] };
+            pve.Log($"VM {id} has lost {names}, which the disks on {pve.Self} lack");
+            pve.Files.Replace(id, lost.Remaining());
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            pve.Log($"the configuration of VM {id} may list what its disks lack: {e.Message}");
+        }
+        return answer;
     }
 
     private void RollBack(ReplicatedVm vm, ReplicaSnapshot snapshot)
     {
         holds.End(vm);
-        foreach (var disk in vm.Disks) zfs.RollBack(disk.Dataset, snapshot.Name);
+        var others = vm.Volumes.Except(vm.Disks).Where(volume => volume.In(zfs)?.Snapshots.Contains(snapshot.Name) == true).ToList();
+        foreach (var disk in vm.Disks.Concat(others)) zfs.RollBack(disk.Dataset, snapshot.Name);
         pve.Log($"the disks of VM {vm.Id} were rolled back to {snapshot.Name}");
     }
 

@@ -17,6 +17,10 @@ internal sealed record ReplicatedDisk(string Pool, string Name)
 
     internal string Dataset => $"{Pool}/{Name}";
 
+    /// <summary>The volume of a drive on a ZFS storage.</summary>
+    internal static ReplicatedDisk Of(ProxmoxDrive drive, ProxmoxStorage storage) =>
+        new(storage.ZfsPool!, ProxmoxVolume.NameOf(drive.Volume)) { IsSparse = storage.IsSparse };
+
     /// <summary>This host's copy; null = it has none.</summary>
     internal ZfsVolume? In(ZfsPools zfs) => zfs.Find(Pool)?.Volumes.FirstOrDefault(volume => volume.Name == Name);
 }
@@ -42,6 +46,9 @@ internal sealed class ReplicatedVm
             else Add(drive, storage!);
         }
 
+        Named = [.. NamedVolume.In(id, file, storages)];
+        Volumes = [.. Disks.Concat(Named.Select(named => named.Volume)).DistinctBy(volume => volume.Dataset)];
+
         if (file.AllDrives.FirstOrDefault(drive => drive.IsCloudInit) is not { } image) return;
         if (storages.GetValueOrDefault(image.Storage ?? "")?.ZfsPool is { } pool) CloudInit = new(pool, ProxmoxVolume.NameOf(image.Volume));
     }
@@ -57,6 +64,12 @@ internal sealed class ReplicatedVm
 
     /// <summary>The disks that it writes to and that a job would send.</summary>
     internal List<ReplicatedDisk> Disks { get; } = [];
+
+    /// <summary>All volumes that a job sends: also detached disks, saved memory, and disks that only a snapshot has.</summary>
+    internal List<ReplicatedDisk> Volumes { get; }
+
+    /// <summary>The lines of its file that name those volumes.</summary>
+    internal List<NamedVolume> Named { get; }
 
     /// <summary>The VM's cloud-init image, if it is on ZFS. No job sends it, because Proxmox rewrites it at each start.</summary>
     internal ReplicatedDisk? CloudInit { get; }
@@ -84,9 +97,43 @@ internal sealed class ReplicatedVm
     internal string? WhyNotMigrate(MemberName host) =>
         HasLocalDisks && !IsSentTo(host) ? ProxmoxDisks.WhyLocal(Id, File, _files) : null;
 
-    /// <summary>See <see cref="ReplicationFacts.Snapshot"/>.</summary>
-    internal ReplicaSnapshot? CommonSnapshot(ZfsPools zfs) => ReplicaSnapshot.NewestCommon(
-        Disks.ConvertAll(disk => (disk.In(zfs)?.Snapshots ?? []).Select(SnapshotOf).OfType<ReplicaSnapshot>().ToList()));
+    /// <summary>What the guest does with a dataset; null = no job sends it.</summary>
+    internal VolumeRole? RoleOf(string dataset)
+    {
+        if (Disks.Exists(disk => disk.Dataset == dataset)) return VolumeRole.Written;
+        var lines = Named.FindAll(named => named.Volume.Dataset == dataset);
+        if (lines.Count == 0) return null;
+        return lines.Exists(line => line.IsDetached) ? VolumeRole.Detached : VolumeRole.Other;
+    }
+
+    /// <summary>
+    /// See <see cref="ReplicationFacts.Snapshot"/>. The guest starts without its other volumes, so they count only if they have a snapshot
+    /// in common with its disks.
+    /// </summary>
+    internal ReplicaSnapshot? CommonSnapshot(ZfsPools zfs)
+    {
+        var counted = Disks.ConvertAll(disk => RunsOn(disk.In(zfs)));
+        if (counted.Count == 0) return null;
+        foreach (var runs in Volumes.Except(Disks).Select(volume => RunsOn(volume.In(zfs))))
+            if (ReplicaSnapshot.NewestCommon([.. counted, runs]) is not null) counted.Add(runs);
+        return ReplicaSnapshot.NewestCommon(counted);
+    }
+
+    /// <summary>Its pools on a host, and that host's others that work, because its disks may have changed their storage since.</summary>
+    internal List<ZfsPool> PoolsIn(ZfsPools zfs, MemberName host)
+    {
+        var own = Disks.Select(disk => disk.Pool).Distinct().ToList();
+        return [.. own.Select(zfs.Find).Concat(_files.ZfsPoolsOf(host).Except(own).Select(zfs.FindIfWorking)).OfType<ZfsPool>()];
+    }
+
+    /// <summary>The volumes in those pools that have its ID, whether its file names them or not.</summary>
+    internal List<ZfsVolume> OwnedIn(ZfsPools zfs, MemberName host) =>
+        [.. PoolsIn(zfs, host).SelectMany(pool => pool.Volumes).Where(volume => ProxmoxVolume.BelongsTo(Id, volume.Name))];
+
+    internal bool IsCloudInit(ZfsVolume volume) => volume.Name == $"vm-{Id}-cloudinit";
+
+    /// <summary>The snapshots that its jobs have made of a volume.</summary>
+    internal List<ReplicaSnapshot> RunsOn(ZfsVolume? volume) => [.. (volume?.Snapshots ?? []).Select(SnapshotOf).OfType<ReplicaSnapshot>()];
 
     /// <summary>Whether any disk on this host has a snapshot of a later run.</summary>
     internal bool HasSnapshotAfter(ReplicaSnapshot snapshot, ZfsPools zfs) =>
@@ -94,7 +141,7 @@ internal sealed class ReplicatedVm
 
     private void Add(ProxmoxDrive drive, ProxmoxStorage storage)
     {
-        Disks.Add(new(storage.ZfsPool!, ProxmoxVolume.NameOf(drive.Volume)) { IsSparse = storage.IsSparse });
+        Disks.Add(ReplicatedDisk.Of(drive, storage));
         if (ProxmoxVolume.WhyNotMigrated(drive.Volume) is { } why) Immovable ??= $"{drive.Label} {why}";
     }
 

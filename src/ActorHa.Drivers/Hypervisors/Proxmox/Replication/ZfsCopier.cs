@@ -60,6 +60,7 @@ internal sealed class ZfsCopier(ZfsPools zfs, string lockFile, Action<string> lo
 
             foreach (var volume in volumes)
             {
+                zfs.MarkAsCopied(UnfinishedOf(volume), copy);
                 zfs.Rename(UnfinishedOf(volume), keptAs(volume));
                 log($"{volume.Dataset} has writes that were never replicated: they are kept in {keptAs(volume)}");
             }

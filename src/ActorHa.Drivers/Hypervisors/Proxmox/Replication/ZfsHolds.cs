@@ -12,16 +12,35 @@ internal sealed partial class ZfsHolds(ProxmoxClusterFiles files, ZfsPools zfs, 
 {
     private const string Prefix = "actorha-hold-", Tag = "actorha";
 
-    /// <summary>See <see cref="Ports.IHoldsDisks.HoldDisksAsync"/>. An older hold may be from before the other host's last run.</summary>
+    /// <summary>
+    /// See <see cref="Ports.IHoldsDisks.HoldDisksAsync"/>. An older hold may be from before the other host's last run. On a host that has
+    /// lost the guest, a job would also destroy the volumes that it no longer sends. On its own host, people may delete those.
+    /// </summary>
     internal void Hold(ReplicatedVm vm)
     {
         zfs.Forget();
         var older = HoldsOf(vm);
+        if (vm.Disks.Find(disk => zfs.Find(disk.Pool) is null) is { } hidden)
+            throw new IOException($"the ZFS pool {hidden.Pool} is not imported on {self}");
+        var volumes = VolumesOf(vm).Where(volume => vm.File.Node != self || vm.RoleOf(volume.Dataset) == VolumeRole.Written);
         var name = $"{Prefix}{Guid.NewGuid().ToString("n")[..8]}";
-        foreach (var ofOnePool in vm.Disks.GroupBy(disk => ZfsPool.RootOf(disk.Pool), disk => $"{disk.Dataset}@{name}"))
+        foreach (var ofOnePool in volumes.GroupBy(volume => ZfsPool.RootOf(volume.Dataset), volume => $"{volume.Dataset}@{name}").ToList())
             zfs.SnapshotAndHold(Tag, [.. ofOnePool]);
         log($"no job can overwrite the disks of VM {vm.Id} while their snapshot {name} is held");
         older.ForEach(End);
+    }
+
+    /// <summary>For a step that may come before the agent's hold. A failure is no reason to leave the writes unkept.</summary>
+    internal void HoldUnlessHeld(ReplicatedVm vm)
+    {
+        try
+        {
+            if (!VolumesOf(vm).TrueForAll(volume => HoldsOf(volume).Any())) Hold(vm);
+        }
+        catch (IOException e)
+        {
+            log($"the outdated disks of VM {vm.Id} could not be held: {e.Message}");
+        }
     }
 
     /// <summary>Ends a guest's hold, so that its disks can be rolled back.</summary>
@@ -38,7 +57,9 @@ internal sealed partial class ZfsHolds(ProxmoxClusterFiles files, ZfsPools zfs, 
         }
     }
 
-    private List<string> HoldsOf(ReplicatedVm vm) => [.. vm.Disks.Select(disk => disk.In(zfs)).OfType<ZfsVolume>().SelectMany(HoldsOf)];
+    private List<string> HoldsOf(ReplicatedVm vm) => [.. VolumesOf(vm).SelectMany(HoldsOf)];
+
+    private List<ZfsVolume> VolumesOf(ReplicatedVm vm) => vm.OwnedIn(zfs, self).FindAll(volume => !vm.IsCloudInit(volume));
 
     /// <summary>The snapshots that may be ours. A receive that cannot destroy a snapshot renames it to <c>recv-PID-N</c>.</summary>
     private static IEnumerable<string> HoldsOf(ZfsVolume volume) =>
