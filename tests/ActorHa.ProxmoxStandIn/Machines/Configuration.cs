@@ -47,6 +47,9 @@ internal sealed class Configuration
     /// <summary>The <c>uid</c> that it gets if its file has none; null = a random one.</summary>
     internal string? AdoptedUid { get; set; }
 
+    /// <summary>The lines of all sections.</summary>
+    internal IEnumerable<string> All => _lines;
+
     internal bool HasPending => _lines.Contains("[PENDING]");
 
     internal string? this[string key] =>

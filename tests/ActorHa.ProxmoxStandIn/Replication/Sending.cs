@@ -36,7 +36,7 @@ internal sealed class Sending(StandInNode node, Job job)
     private void Replicate(JobState state)
     {
         if (_began <= state.LastSync) throw new PveException($"start time before last sync ({_began} <= {state.LastSync})");
-        var volumes = _pool.DrivesOf(Configuration.OfGuest(node, job.Vm)).Where(d => d.IsReplicated).Select(d => d.Volume).ToList();
+        var volumes = _pool.ReplicatedVolumesOf(Configuration.OfGuest(node, job.Vm));
         var here = volumes.ToDictionary(volume => volume, volume => _pool.Prune(volume, job.Id, state.LastSync));
         var there = JsonSerializer.Deserialize<Dictionary<string, List<ZfsSnapshot>>>(
             Checked(There(["pvesr", "prepare-local-job", job.Id, .. volumes, "--last_sync", $"{state.LastSync}"])))!;

@@ -15,12 +15,14 @@ internal sealed record ZfsSnapshot(string Name, string Guid, long Created);
 internal sealed partial class ZfsPool(StandInNode node)
 {
     /// <summary>Sorted by volume, as they are sent. None on a node without ZFS.</summary>
-    internal List<ZfsDrive> DrivesOf(Configuration configuration) => node.Zfs is null ? [] :
-    [
-        .. configuration.Current.Select(line => DriveLine().Match(line)).Where(m => m.Success && PoolOf(m.Groups[2].Value) is not null)
-            .Select(m => new ZfsDrive(m.Groups[1].Value, m.Groups[2].Value, !m.Value.Contains("replicate=0", StringComparison.Ordinal)))
-            .OrderBy(drive => drive.Volume, StringComparer.Ordinal),
-    ];
+    internal List<ZfsDrive> DrivesOf(Configuration configuration) => Named(configuration.Current, DriveLine());
+
+    /// <summary>qemu-server, <c>get_replicatable_volumes</c>: also detached disks, and the disks and the memory of snapshots.</summary>
+    internal List<string> ReplicatedVolumesOf(Configuration configuration)
+    {
+        var named = Named(configuration.All, DriveLine()).Concat(Named(configuration.All, OtherVolumeLine()));
+        return [.. named.Where(drive => drive.IsReplicated).Select(drive => drive.Volume).Distinct().Order(StringComparer.Ordinal)];
+    }
 
     internal string DatasetOf(string volume) => $"{PoolOf(volume)}/{volume.Split(':')[1]}";
 
@@ -106,6 +108,13 @@ internal sealed partial class ZfsPool(StandInNode node)
         return zfs.ExitCode == 0 ? output.ToArray() : throw new PveException($"zfs error: {errors.Result.Trim()}");
     }
 
+    private List<ZfsDrive> Named(IEnumerable<string> lines, Regex pattern) => node.Zfs is null ? [] :
+    [
+        .. lines.Select(line => pattern.Match(line)).Where(m => m.Success && PoolOf(m.Groups[2].Value) is not null)
+            .Select(m => new ZfsDrive(m.Groups[1].Value, m.Groups[2].Value, !m.Value.Contains("replicate=0", StringComparison.Ordinal)))
+            .OrderBy(drive => drive.Volume, StringComparer.Ordinal),
+    ];
+
     private IEnumerable<string[]> Rows(params string[] words) =>
         System.Text.Encoding.UTF8.GetString(Run(words)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(row => row.Split('\t'));
 
@@ -115,4 +124,7 @@ internal sealed partial class ZfsPool(StandInNode node)
 
     [GeneratedRegex(@"^(rootfs|(?:scsi|virtio|sata|mp)\d+): ([^,]+).*")]
     private static partial Regex DriveLine();
+
+    [GeneratedRegex(@"^(vmstate|unused\d+): ([^,]+).*")]
+    private static partial Regex OtherVolumeLine();
 }

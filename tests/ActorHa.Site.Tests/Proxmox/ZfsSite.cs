@@ -17,7 +17,8 @@ public class ZfsSite : ProxmoxHookedSite
 
     protected override string? Missing => WhyNot;
 
-    protected override string MoreKeys => "cluster.vms.mail.max-data-loss = 30m";
+    /// <summary>A lab host gets its power back at once, so a guest that waited for it would never use its replica.</summary>
+    protected override string MoreKeys => "cluster.vms.mail { max-data-loss = 30m, wait-for-host = 0s }";
 
     protected override TimeSpan BootTimeout => TimeSpan.FromMinutes(5);
 
@@ -108,9 +109,9 @@ public sealed class ZfsSiteOfTwo : ZfsSite
     /// <summary>How many jobs are disabled.</summary>
     public int DisabledJobs => File.ReadLines(JobsFile).Count(line => line.Trim() == "disable 1");
 
-    protected override string MoreKeys => $"""
-        {base.MoreKeys}
-        cluster.vms.lists.max-data-loss = 30m
+    protected override string MoreKeys => $$"""
+        {{base.MoreKeys}}
+        cluster.vms.lists { max-data-loss = 30m, wait-for-host = 0s }
         cluster.policies.unsent-writes = keep-if-room
         """;
 
