@@ -127,7 +127,8 @@ public sealed partial class KernelRules
     [Fact]
     public void Rule_26_a_job_without_room_names_the_copy_that_an_operator_can_give_up()
     {
-        var c = WithKeptCopy(ReplicaUse.NoRoom);
+        var c = Looks(WithKeptCopy(ReplicaUse.NoRoom), AtItsNewHome);
+        c.Settle();
 
         c.Decides().ThenSays("or give up 1 MiB with the unsent writes: actorha replica discard mail 1", alarm: true);
     }
