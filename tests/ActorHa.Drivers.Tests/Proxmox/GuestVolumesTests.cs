@@ -141,6 +141,17 @@ public sealed class GuestVolumesTests : IAsyncLifetime
     }
 
     [NeedsFact("bash")]
+    public async Task Saved_memory_that_was_sent_is_not_copied_whatever_zfs_counts_as_written()
+    {
+        _node.Configure("hosta", "[early]\nvmstate: tank:vm-ID-state-early");
+        _node.Write("tank/vm-ID-state-early", Run);
+
+        await KeepAsync();
+
+        Assert.Equal(["vm-ID-state-early"], _node.Volumes.Where(name => name.EndsWith("early", StringComparison.Ordinal)));
+    }
+
+    [NeedsFact("bash")]
     public async Task A_disk_that_was_detached_after_its_last_writes_is_copied_aside()
     {
         _node.Configure("hosta", Detached);

@@ -106,17 +106,17 @@ internal sealed partial class KeptZfsCopies(ZfsPools zfs, ZfsCopier copier, Memb
         // The cloud-init volume has no writes of the guest, and Proxmox migrates no VM to a node that still has it.
         if (vm.IsCloudInit(volume)) return Fate.Destroyed;
         var role = vm.RoleOf(volume.Dataset);
+        var isMemory = volume.Name.StartsWith($"vm-{vm.Id}-state-", StringComparison.Ordinal);
         if (terms is null || !volume.Snapshots.Contains(terms.Snapshot))
         {
-            var isMemory = volume.Name.StartsWith($"vm-{vm.Id}-state-", StringComparison.Ordinal);
             if (role == VolumeRole.Written || isMemory) return Fate.Renamed;
             return role is null ? Fate.Left : Fate.Unchanged;
         }
 
         if (role is not null && volume.IsEncryptionRoot) return Fate.Renamed;
         if (role == VolumeRole.Written) return Fate.Copied;
-        // A disk may have been detached or deleted after its last writes.
-        if (!zfs.HasWrites(volume.Dataset, terms.Snapshot)) return Fate.Unchanged;
+        // Saved memory is written once, but a disk may have been detached or deleted after its last writes.
+        if (isMemory || !zfs.HasWrites(volume.Dataset, terms.Snapshot)) return Fate.Unchanged;
         return role is null ? Fate.Renamed : Fate.Copied;
     }
 
