@@ -83,7 +83,7 @@ internal static class KeepingRules
 
     /// <summary>An outdated copy may be chosen while the source is down, after a recovery, and in place of an earlier choice.</summary>
     private static bool MayBeNeeded(ClusterState s, VmName vm, VmReplication r) =>
-        !s.Host(r.Source).IsLiving || s.Vm(vm).IsReplicaUnknown || r.Chosen is not null;
+        r.IsSourceLost(s) || s.Vm(vm).IsReplicaUnknown || r.Chosen is not null;
 
     private static CopyTerms TermsOf(ClusterState s, HostReplica own, string copy, ReplicaSnapshot common)
     {

@@ -34,8 +34,9 @@ internal static class ReplicaCommands
         if (r?.Hosts.FirstOrDefault(h => Has(h.Value)) is not (var host, { } copies))
             return Decision.Refused($"no host keeps a copy {PlainText.Short(c.Copy)} of {c.Vm}: see actorha replica list");
         if (copies.GivenUp.Contains(c.Copy)) return Decision.Already($"{host} is to discard the copy {c.Copy} of {c.Vm} already");
-        if (!s.Host(r.Source).IsLiving)
-            return Decision.Refused($"{r.Source} is down, so this may be the last copy of {c.Vm}: discard it when the VM runs again");
+        if (r.IsSourceLost(s))
+            return Decision.Refused($"{r.Source} is down or lacks the disks, so this may be the last copy of {c.Vm}: "
+                + "discard it when the VM runs again");
         return Decision.Record(
             "replica discard",
             $"{c.Operator} gives up the copy {c.Copy} of {c.Vm} on {host}",

@@ -59,6 +59,13 @@ public sealed partial class KernelRules
         WithKeptCopy().Lost(B).Commands(new DiscardCopy(Mail, "1", "ann")).ThenNothing("may be the last copy");
 
     [Fact]
+    public void Rule_26_no_copy_is_discarded_while_the_source_lacks_its_pool()
+    {
+        var withoutPool = new VmSourceEnded(Mail, new(I(1), IsOrderly: false, Noon) { LacksDisks = true });
+        WithKeptCopy().And(withoutPool).Commands(new DiscardCopy(Mail, "1", "ann")).ThenNothing("may be the last copy");
+    }
+
+    [Fact]
     public void Rule_25_a_host_that_lacks_a_disk_cannot_be_chosen_and_its_kept_copy_is_named()
     {
         var report = new ReplicaReport(I(2), ReplicaUse.None, null, null) { LacksDisk = true };
