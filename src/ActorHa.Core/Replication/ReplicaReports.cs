@@ -72,7 +72,7 @@ internal static class ReplicaReports
         if (facts is not { HasLocalDisks: true } || (facts.Home ?? r.Source) != r.Source || r.StepOf(s, v.Self) is not null) return null;
         var (self, end) = (v.Self, r.EndIn(s));
         var doubt = VouchingRules.DoubtOf(r, self, facts);
-        if (VouchingRules.IsAboutToVouch(s, v, r, doubt)) return null;
+        if (VouchingRules.IsAboutToVouch(v, r, doubt) && ReplicaSources.IsUp(s, v, r.Source)) return null;
 
         var (use, problem) = self == r.Source ? (ReplicaUse.None, Problem(s, r, facts)) : Judge(s, v, vm, r, facts);
         var snapshot = doubt is null ? r.OnClockOf(self, r.CurrentOn(self, facts.Snapshot)) : null;

@@ -79,11 +79,9 @@ internal static class VouchingRules
         static string Names(List<ReplicaVolume> volumes) => PlainText.Short(string.Join(" and ", volumes.Select(own => own.Name)), 200);
     }
 
-    /// <summary>Whether a host's report waits for the source's next look, so that a new guest or an upgrade raises no alarm.</summary>
-    public static bool IsAboutToVouch(ClusterState s, View v, VmReplication r, VolumeDoubt? doubt) =>
-        doubt is { IsStale: false }
-        && ReplicaSources.IsUp(s, v, r.Source)
-        && v.SinceLearned(r.Vouched!.Index) < LooksWithin / 2;
+    /// <summary>Whether a running source's next look would end this doubt, as after adding a guest or after an upgrade.</summary>
+    public static bool IsAboutToVouch(View v, VmReplication r, VolumeDoubt? doubt) =>
+        doubt is { IsStale: false } && v.SinceLearned(r.Vouched!.Index) < LooksWithin / 2;
 
     private static Decision? Vouch(ClusterState s, View v, VmName vm, VmReplication r, ReplicationFacts facts)
     {

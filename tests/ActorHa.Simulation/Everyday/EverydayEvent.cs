@@ -280,7 +280,9 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
             yield return quickBoot with { StartsWithin = 120 };
             foreach (var seconds in (int[])[30, 60, LosesNothingWithin])
                 yield return Failure(
-                    "a host has no power for up to 2 min, and boots in 40 s", $"has no power for {seconds} s, and boots in 40 s", controls =>
+                    "a host has no power for up to 2 min, and boots in 40 s",
+                    $"has no power for {seconds} s, and boots in 40 s",
+                    controls =>
                     {
                         controls.Machine(host).BootTime = TimeSpan.FromSeconds(40);
                         PullCord(controls, host, seconds);
