@@ -169,7 +169,7 @@ public sealed record View
     /// </summary>
     public ImmutableSortedDictionary<MemberName, long> RequestEnded { get; init; } = ImmutableSortedDictionary<MemberName, long>.Empty;
 
-    /// <summary>For each host, the entry of the newest order that has given it power, among those that this process has read.</summary>
+    /// <summary>For each host, the entry that began its newest power-on, among those that this process has read.</summary>
     public ImmutableSortedDictionary<MemberName, long> PoweredOn { get; init; } = ImmutableSortedDictionary<MemberName, long>.Empty;
 
     /// <summary>The VMs that have failed over to this host's replica, and have not run on it.</summary>

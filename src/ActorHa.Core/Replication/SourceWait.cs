@@ -25,8 +25,11 @@ internal static class SourceWait
         var sinceEnd = v.SinceLearned(end.Index);
         if (end.LacksDisks) return sinceEnd < wait || sinceEnd < PoolWithin;
         if (wait == TimeSpan.Zero || StaysOff(s, s.Host(r.Source))) return false;
-        if (sinceEnd < wait || SincePowerOn(v, r.Source, end) < wait) return true;
-        if (sinceEnd < PowerWithin && IsPowerOwed(s, r.Source)) return true;
+        if (sinceEnd < wait) return true;
+
+        var isOwed = IsPowerOwed(s, r.Source);
+        if (isOwed && sinceEnd < PowerWithin) return true;
+        if (!isOwed && SincePowerOn(v, r.Source, end) < wait) return true;
 
         // Only the VM's owner ends the wait. Another member may not read the device, so it assumes the longest one.
         var hasReturnedLately = !s.Owns(v.Self, vm) || v.Now - v.Peer(r.Source).PowerBackAt < wait;
@@ -51,9 +54,9 @@ internal static class SourceWait
     public static ImmutableSortedDictionary<MemberName, long> Learn(
         ImmutableSortedDictionary<MemberName, long> known, ClusterState before, ClusterState after)
     {
-        foreach (var (host, h) in before.Hosts)
-            if (h.PowerOn is { } order && after.Host(host) is { PowerOn: null } && !IsPowerOwed(after, host))
-                known = known.SetItem(host, order.Index);
+        // An order that replaces an open one does not count. The outlet of a dead host is on by then, and only draws no power.
+        foreach (var (host, h) in after.Hosts)
+            if (h.PowerOn is { } order && before.Host(host).PowerOn is null) known = known.SetItem(host, order.Index);
         return known;
     }
 
@@ -71,7 +74,7 @@ internal static class SourceWait
         _ => false,
     };
 
-    /// <summary>Null if the host has not been powered on since that end.</summary>
+    /// <summary>Null if no power-on was ordered since that end.</summary>
     private static TimeSpan? SincePowerOn(View v, MemberName host, SourceEnd end) =>
         v.PoweredOn.TryGetValue(host, out var order) && order > end.Index ? v.SinceLearned(order) : null;
 }
