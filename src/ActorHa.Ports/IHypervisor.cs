@@ -44,6 +44,9 @@ public interface IHypervisor : IAsyncDisposable
     /// </summary>
     string RefusedStart(VmName vm, VmDefinition definition) => "";
 
+    /// <summary>Names the needs of the VM that the last <see cref="LacksAsync"/> could not check; empty if it has none.</summary>
+    string UncheckedNeeds(VmName vm) => "";
+
     /// <summary>Ends of processes and events of guests, as they are noticed (pidfd, QMP), also for found processes.</summary>
     ChannelReader<VmNotice> Notices { get; }
 }

@@ -29,6 +29,9 @@ public sealed class LocalStatusProvider(string version, Func<DecisionSnapshot?> 
     /// <summary>The resources that this host lacks for VMs that it might have to take over.</summary>
     public Func<IReadOnlyDictionary<string, string>?> Lacks { get; set; } = () => null;
 
+    /// <summary>The needs of those VMs that this host cannot check.</summary>
+    public Func<IReadOnlyDictionary<string, string>?> UncheckedNeeds { get; set; } = () => null;
+
     /// <summary>The address of its dashboard for other machines.</summary>
     public string? Dashboard { get; set; }
 
@@ -46,6 +49,7 @@ public sealed class LocalStatusProvider(string version, Func<DecisionSnapshot?> 
             Bridges = Bridges,
             Clock = DateTimeOffset.UtcNow,
             Lacks = Lacks(),
+            UncheckedNeeds = UncheckedNeeds(),
             Dashboard = Dashboard,
         };
         return known()?.View is not { } view ? report : report with

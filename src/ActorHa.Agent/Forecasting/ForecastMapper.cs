@@ -12,9 +12,11 @@ public static class ForecastMapper
         var hosts = (site?.Members ?? [])
             .Where(member => member.Word is not null && s.Config.Hosts.ContainsKey(new(member.Name)))
             .ToDictionary(member => member.Name, member => member.Word!);
-        return new(voters) { FenceFault = FenceFault, Lacks = Lacks };
+        return new(voters) { FenceFault = FenceFault, Lacks = Lacks, UncheckedNeeds = Needs };
 
         string? Lacks(MemberName host, VmName vm) => hosts.GetValueOrDefault(host.Value)?.Lacks?.GetValueOrDefault(vm.Value);
+
+        string? Needs(MemberName host, VmName vm) => hosts.GetValueOrDefault(host.Value)?.UncheckedNeeds?.GetValueOrDefault(vm.Value);
 
         string? FenceFault(MemberName host)
         {
@@ -36,8 +38,12 @@ public static class ForecastMapper
     }
 
     /// <summary>One VM's outcome, without its time.</summary>
-    internal static VmForecastDto Of(VmForecast vm) =>
-        new(vm.Vm.Value, vm.Target?.Value, null, vm.Reason, vm.IsIntended) { LossSeconds = (long?)vm.Loss?.TotalSeconds, Fix = vm.Fix };
+    internal static VmForecastDto Of(VmForecast vm) => new(vm.Vm.Value, vm.Target?.Value, null, vm.Reason, vm.IsIntended)
+    {
+        LossSeconds = (long?)vm.Loss?.TotalSeconds,
+        Fix = vm.Fix,
+        UncheckedNeeds = vm.UncheckedNeeds,
+    };
 
     private static HostForecastDto Of(ClusterState s, HostForecast forecast, Dictionary<VmName, TimeSpan> times)
     {
@@ -55,9 +61,10 @@ public static class ForecastMapper
 
     private static string Reason(HostForecast forecast, VmForecast vm)
     {
-        if (vm.Target is null || forecast.WatchdogWait is not { } wait) return vm.Reason;
-        var forWatchdog = $"waits {wait.TotalSeconds:0} s for the watchdog of {forecast.Host}";
-        return vm.Reason.Length == 0 ? forWatchdog : $"{forWatchdog}; {vm.Reason}";
+        if (vm.Target is null) return vm.Reason;
+        var forWatchdog = forecast.WatchdogWait is { } wait ? $"waits {wait.TotalSeconds:0} s for the watchdog of {forecast.Host}" : "";
+        var needs = vm.UncheckedNeeds is null ? "" : $"not checked: {vm.UncheckedNeeds}";
+        return string.Join("; ", new[] { forWatchdog, vm.Reason, needs }.Where(part => part.Length > 0));
     }
 
     private static string? Caveat(ClusterState s, HostForecast forecast)

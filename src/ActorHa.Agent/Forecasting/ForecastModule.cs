@@ -22,6 +22,7 @@ public sealed class ForecastModule
         (_agent, _etcd, _peers, _cluster) = (agent, monitors.Etcd, monitors.PeerAlarms, cluster);
         Past = new FailoverHistory(history.Queries.Find);
         cluster.LocalStatus.Lacks = () => vms.Failover?.Lacks;
+        cluster.LocalStatus.UncheckedNeeds = () => vms.Failover?.UncheckedNeeds;
     }
 
     /// <summary>The newest failovers.</summary>

@@ -156,6 +156,9 @@ public sealed class GatedHypervisor
     public string RefusedStart(VmName vm, VmDefinition definition) => _inner.RefusedStart(vm, definition);
 
     /// <inheritdoc/>
+    public string UncheckedNeeds(VmName vm) => _inner.UncheckedNeeds(vm);
+
+    /// <inheritdoc/>
     public Task<ProbeAnswer> PingGuestAgentAsync(VmName vm, TimeSpan timeout, CancellationToken cancel) =>
         _checks?.PingGuestAgentAsync(vm, timeout, cancel) ?? CannotCheck;
 

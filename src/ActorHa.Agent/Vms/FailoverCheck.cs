@@ -40,6 +40,9 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
     /// <summary>The missing prerequisite of each VM, by its name; null = none.</summary>
     public IReadOnlyDictionary<string, string>? Lacks { get; private set; }
 
+    /// <summary>The needs of each VM that cannot be checked, by its name; null = none.</summary>
+    public IReadOnlyDictionary<string, string>? UncheckedNeeds { get; private set; }
+
     /// <summary>Hears what each checked VM lacks, whenever that may have changed.</summary>
     public Action<FailoverLacksReported> Tell { get; init; } = _ => { };
 
@@ -73,8 +76,9 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
             if (refused.Length > 0) missing = refused;
             // A lack must be seen twice in a row, because a backup may delete its overlay just before the journal records that.
             var isConfirmed = missing.Length > 0 && before is { Missing.Length: > 0 };
-            _results[vm] = new Result(definition, missing, isConfirmed, time.GetTimestamp()) { IsRefusedStart = refused.Length > 0 };
-            if (isConfirmed || before is { IsConfirmed: true }) Publish();
+            var needs = hypervisor.UncheckedNeeds(vm);
+            _results[vm] = new(definition, missing, isConfirmed, time.GetTimestamp()) { IsRefusedStart = refused.Length > 0, Needs = needs };
+            if (isConfirmed || before is { IsConfirmed: true } || needs != (before?.Needs ?? "")) Publish();
         }
     }
 
@@ -106,6 +110,8 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
         _alarms = alarms;
         var named = lacks.SelectMany(vms => vms.Select(vm => (vm.Value, PlainText.Short(vms.Key, MaxLack)))).Take(MaxLacks);
         Lacks = lacks.Count == 0 ? null : named.ToDictionary();
+        var needs = _results.Where(vm => vm.Value.Needs.Length > 0).OrderBy(vm => vm.Key).Take(MaxLacks).ToList();
+        UncheckedNeeds = needs.Count == 0 ? null : needs.ToDictionary(vm => vm.Key.Value, vm => PlainText.Short(vm.Value.Needs, MaxLack));
         Tell(new(_results.ToImmutableSortedDictionary(vm => vm.Key, vm => vm.Value.ForRules)));
     }
 
@@ -120,6 +126,9 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
     {
         /// <summary>The lack is known only from a start that this host has refused.</summary>
         public bool IsRefusedStart { get; init; }
+
+        /// <summary>See <see cref="IHypervisor.UncheckedNeeds"/>.</summary>
+        public string Needs { get; init; } = "";
 
         /// <summary>The lack as the decision loop gets it.</summary>
         public string ForRules => IsConfirmed && !IsRefusedStart ? PlainText.Short(Missing) : "";

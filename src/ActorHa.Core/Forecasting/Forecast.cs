@@ -18,6 +18,9 @@ public sealed record ForecastFacts(IReadOnlyCollection<MemberName> Voters)
     /// <summary>What a host lacks for a VM; null = nothing that is known.</summary>
     public Func<MemberName, VmName, string?> Lacks { get; init; } = (_, _) => null;
 
+    /// <summary>The needs of a VM that a host cannot check; null = none.</summary>
+    public Func<MemberName, VmName, string?> UncheckedNeeds { get; init; } = (_, _) => null;
+
     /// <summary>The newest snapshot that a host has of a replicated VM; null = not known.</summary>
     public Func<MemberName, VmName, ReplicaSnapshot?> Snapshot { get; init; } = (_, _) => null;
 }
@@ -37,6 +40,9 @@ public sealed record VmForecast(VmName Vm, MemberName? Target, string Reason, bo
 
     /// <summary>What an operator can do so that it would run; null if it would, or is not meant to.</summary>
     public string? Fix { get; init; }
+
+    /// <summary>What it needs of its target, and only its start would show; null = nothing.</summary>
+    public string? UncheckedNeeds { get; init; }
 
     /// <summary>The VMs whose start it would wait for.</summary>
     public IReadOnlyList<VmName> After { get; init; } = [];

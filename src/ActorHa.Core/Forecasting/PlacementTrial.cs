@@ -105,6 +105,7 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
                 var forStorage = delay is { Remedy: not "" } ? $"{delay.Reason} ({delay.Remedy})" : delay?.Reason;
                 Record(new(vm, host, Joined(_notes.GetValueOrDefault(vm), forDefinition, forStorage))
                 {
+                    UncheckedNeeds = facts.UncheckedNeeds(host, vm),
                     StorageDelay = (delay?.Length ?? TimeSpan.Zero) + (driver.StartsInPlace ? TimeSpan.Zero : driver.DefinitionsLocked),
                 });
                 continue;

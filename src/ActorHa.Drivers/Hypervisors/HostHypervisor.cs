@@ -150,6 +150,9 @@ public sealed class HostHypervisor
         _backends.Of(definition.Driver) is { } backend ? _inspector.RefusedStart(backend, vm, definition) : "";
 
     /// <inheritdoc/>
+    public string UncheckedNeeds(VmName vm) => _inspector.UncheckedNeeds(vm);
+
+    /// <inheritdoc/>
     public LiveDisks? DisksOf(VmName vm) => _backends.All.Select(one => one.DisksOf(vm)).FirstOrDefault(disks => disks is not null);
 
     /// <inheritdoc/>

@@ -23,6 +23,7 @@ internal sealed class VmInspector(
     private readonly ConcurrentDictionary<IGuestDefinitions, IReadOnlyList<VmDescription>> _described = new();
     private readonly ConcurrentDictionary<VmName, SingleFlightWorker<string>> _looks = new();
     private readonly ConcurrentDictionary<VmName, Func<string>> _wanted = new();
+    private readonly ConcurrentDictionary<VmName, string> _unchecked = new();
 
     internal async Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel)
     {
@@ -76,9 +77,17 @@ internal sealed class VmInspector(
     internal string RefusedStart(IGuestDefinitions backend, VmName vm, VmDefinition definition) =>
         refusals.Lack(definition, () => backend.StartConditions(vm, definition.Text)) ?? "";
 
+    /// <summary>See <see cref="IHypervisor.UncheckedNeeds"/>.</summary>
+    internal string UncheckedNeeds(VmName vm) => _unchecked.GetValueOrDefault(vm, "");
+
     internal async Task<string> LacksAsync(IGuestDefinitions backend, VmName vm, string definition, CancellationToken cancel)
     {
-        _wanted[vm] = () => Lacks(backend, vm, definition);
+        _wanted[vm] = () =>
+        {
+            var lacks = Lacks(backend, vm, definition);
+            _unchecked[vm] = lacks.Length == 0 ? string.Join(", ", backend.UncheckedNeedsOf(vm, definition)) : "";
+            return lacks;
+        };
         try
         {
             return await _looks.GetOrAdd(vm, _ => new SingleFlightWorker<string>(() => _wanted[vm]())).RunAsync()

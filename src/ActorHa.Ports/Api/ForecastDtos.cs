@@ -72,6 +72,10 @@ public sealed record VmForecastDto(string Vm, string? Target, double? Seconds, s
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Fix { get; init; }
 
+    /// <summary>What the VM needs of its target, and only its start would show. Left out of the JSON where there is nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? UncheckedNeeds { get; init; }
+
     /// <summary>How much of the VM's writes it would lose at most, by starting on a replica. Left out of the JSON otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? LossSeconds { get; init; }

@@ -57,6 +57,10 @@ public sealed record OwnWordDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Lacks { get; init; }
 
+    /// <summary>The needs of those VMs that this host cannot check, by their names; null = none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? UncheckedNeeds { get; init; }
+
     /// <summary>The address of the member's dashboard; null = it has none that other machines can reach.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Dashboard { get; init; }

@@ -115,6 +115,8 @@ public sealed class StatusHeadline
         var hasOneTime = forecast.PastFailovers > 0 && forecast.Hosts.All(host => host.Caveat is null);
         var when = hasOneTime ? $" in {seconds:0.0} s" : "";
         var later = forecast.Hosts.Max(host => host.PulledCordSeconds) is { } cord ? $", and {cord} s later after a pulled cord" : "";
-        return $"{which} would be back{when}{later}.";
+        List<string> needy = [.. vms.Where(vm => vm.UncheckedNeeds is not null).Select(vm => vm.Vm)];
+        var needs = needy.Count == 0 ? "" : $" The forecast names needs of {UnprotectedGuests.List(needy)} that are not checked.";
+        return $"{which} would be back{when}{later}.{needs}";
     }
 }

@@ -89,6 +89,23 @@ public sealed class WatchdogAloneTests
     }
 
     [Fact]
+    public void The_forecast_names_the_needs_that_the_other_host_has_not_checked()
+    {
+        var timer = new DrilledTimer("/dev/watchdog0", "iTCO_wdt", TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(20), []);
+        var s = Observing().With(A, h => h with { WatchdogDrilled = new(timer, TimeSpan.FromSeconds(19.5), 1) });
+        var word = new OwnWordDto("0.9.0", 1, [], [], null, null, [])
+        {
+            UncheckedNeeds = new Dictionary<string, string> { ["mail"] = "an IOMMU" },
+        };
+        var facts = ForecastMapper.Facts(s, new(true, "", [new("b", "0.9.0", "", word)], []), [A, B, new("w")]);
+
+        var mail = Assert.Single(ForecastMapper.Of(s, AtB, facts, new(s.Config, [])).Hosts[0].Vms);
+
+        Assert.Equal(("b", "an IOMMU"), (mail.Target, mail.UncheckedNeeds));
+        Assert.EndsWith("; not checked: an IOMMU", mail.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Protect_names_a_host_whose_watchdog_is_not_set_up()
     {
         var word = new OwnWordDto("0.3.0", 1, [], [], null, null, [])

@@ -41,6 +41,16 @@ public sealed class FailoverCheckTests
     }
 
     [Fact]
+    public async Task A_need_that_cannot_be_checked_is_named_without_an_alarm()
+    {
+        Runs("mail", Movable);
+        Runs("router", Movable);
+        await ChecksAsync(1);
+        Assert.Equal(new("router", "VLAN 20 on the switch"), Assert.Single(_check.UncheckedNeeds!));
+        Assert.Empty(_check.Alarms);
+    }
+
+    [Fact]
     public async Task A_prerequisite_missing_twice_in_a_row_is_an_alarm_until_it_returns_or_is_not_needed()
     {
         Runs("mail", Movable);
@@ -186,6 +196,8 @@ public sealed class FailoverCheckTests
         public string Refusal { get; init; } = "";
 
         public string RefusedStart(VmName vm, VmDefinition definition) => Refusal;
+
+        public string UncheckedNeeds(VmName vm) => vm.Value == "router" ? "VLAN 20 on the switch" : "";
 
         public Task<string> LacksAsync(VmName vm, VmDefinition definition, CancellationToken cancel)
         {

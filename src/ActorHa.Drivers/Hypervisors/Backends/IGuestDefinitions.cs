@@ -39,6 +39,9 @@ internal interface IGuestDefinitions
     /// </summary>
     string Lacks(VmName vm, string definition) => "";
 
+    /// <summary>The needs that <see cref="Lacks"/> does not check. Call it only for a VM that lacks nothing.</summary>
+    IEnumerable<string> UncheckedNeedsOf(VmName vm, string definition) => [];
+
     /// <summary>
     /// A text that changes with everything besides the definition on which a <see cref="HostRefusal"/> depends, such as QEMU's version.
     /// </summary>

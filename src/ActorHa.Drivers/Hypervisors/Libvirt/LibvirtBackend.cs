@@ -211,6 +211,10 @@ internal sealed class LibvirtBackend : IHypervisorBackend
         : _libvirt.Client.Ask(connection => new LibvirtPreflight(_libvirt.Host).WhyNot(connection, vm, definition));
 
     /// <inheritdoc/>
+    public IEnumerable<string> UncheckedNeedsOf(VmName vm, string definition) =>
+        UncheckedNeeds.Of(DomainXmlBuilder.Read(definition, vm, _libvirt.Host, Epoch.None));
+
+    /// <inheritdoc/>
     public string Lacks(VmName vm, string definition)
     {
         var needs = new HostPrerequisiteCheck { IsProvidedAtStart = _processes.IsProvidedAtStart };

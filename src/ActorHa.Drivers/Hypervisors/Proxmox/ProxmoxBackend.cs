@@ -243,6 +243,9 @@ internal abstract class ProxmoxBackend : IProxmoxGuests, IAsyncDisposable
 
     public string Lacks(VmName vm, string definition) => _resources.Lacks(vm, definition);
 
+    public IEnumerable<string> UncheckedNeedsOf(VmName vm, string definition) =>
+        Pve.Files.Find(definition) is { } file ? UncheckedNeeds.Of(file) : [];
+
     public string StartConditions(VmName vm, string definition) => Pve.Hardware.StartConditions(definition);
 
     public string? WhyNoStart(VmName vm, string definition) => _resources.WhyNoStart(vm, definition);

@@ -135,6 +135,10 @@ internal sealed class QemuBackend : IHypervisorBackend
     }
 
     /// <inheritdoc/>
+    public IEnumerable<string> UncheckedNeedsOf(VmName vm, string definition) =>
+        UncheckedNeeds.Of(QemuCommandLine.Build(PlanOf(vm, default), definition));
+
+    /// <inheritdoc/>
     public string StartConditions(VmName vm, string definition) => _trials.Version;
 
     /// <inheritdoc/>
