@@ -45,7 +45,7 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
     /// <summary>DRBD's devices are judged by their resources, and the other two hold no data.</summary>
     private static bool NeedsIdentity(string real) => !BlockDeviceStack.IsDrbdNode(real) && real is not ("/dev/null" or "/dev/zero");
 
-    private static bool IsDevice(string real) =>
+    public static bool IsDevice(string real) =>
         real.StartsWith("/dev/", StringComparison.Ordinal) && !real.StartsWith("/dev/shm/", StringComparison.Ordinal);
 
     private DiskFacts WithMultipathsAt(string real, DiskFacts facts) => facts.WithMultipaths(_stack.MultipathsOf(_stack.DevicesAt(real)));

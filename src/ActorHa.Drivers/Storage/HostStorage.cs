@@ -39,9 +39,11 @@ internal sealed class HostStorage
         (_log, _evicted) = (log, new(system.Time, TimeSpan.FromSeconds(1), TimeSpan.Zero));
         (Lvm, Drbd, Folders, CephDaemons) = (new(system), new(system), new(system), new(system));
         // A new kind of storage is a folder, and an entry here.
+        var identities = new DiskIdentities(system);
         _kinds =
         [
-            new DiskIdentities(system), Folders, Lvm, Drbd, new NfsStorage(system), new CephStorage(system), new Ext4Storage(system, Lvm),
+            identities, new HypervisorVolumes(identities, Lvm), Folders, Lvm, Drbd, new NfsStorage(system), new CephStorage(system),
+            new Ext4Storage(system, Lvm),
         ];
     }
 
@@ -65,7 +67,7 @@ internal sealed class HostStorage
         DiskFacts Look()
         {
             var (parts, policies) = (disks(), Authority?.Policies ?? new());
-            return _kinds.Aggregate(Check(parts), (facts, kind) => kind.CheckLocks(parts, facts, policies));
+            return _kinds.Aggregate(Check(vm, parts), (facts, kind) => kind.CheckLocks(parts, facts, policies));
         }
     }
 
@@ -77,7 +79,7 @@ internal sealed class HostStorage
         try
         {
             var (parts, facts) = await StepAsync(vm, () => Prepare(vm, disks(), authority), cancel);
-            if (parts.IsEmpty && facts.Doubts.IsEmpty) return null;
+            if (parts.IsEmpty && facts is { Doubts.IsEmpty: true, Identities.IsEmpty: true }) return null;
             if (await authority.ClaimAsync(vm, facts).WaitAsync(cancel) is { Accepted: false } refusal)
             {
                 await ReleaseAsync(vm, () => parts, cancel);
@@ -157,7 +159,7 @@ internal sealed class HostStorage
         }
 
         Each(kind => kind.Prepare(parts));
-        return (parts, Check(parts));
+        return (parts, Check(vm, parts));
 
         bool Evict(StorageClient client)
         {
@@ -168,8 +170,8 @@ internal sealed class HostStorage
         }
     }
 
-    private DiskFacts Check(VmStorageParts parts) =>
-        _kinds.Aggregate(new DiskFacts { AsOf = Authority?.Index ?? 0 }, (facts, kind) => kind.Check(parts, facts))
+    private DiskFacts Check(VmName vm, VmStorageParts parts) =>
+        _kinds.Aggregate(new DiskFacts { AsOf = Authority?.Index ?? 0 }, (facts, kind) => kind.Check(parts with { Vm = vm }, facts))
             .WithNamesOf(parts.Volumes);
 
     private bool Each(Action<IStorageKind> act)

@@ -71,6 +71,9 @@ internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList
     /// <summary>The shared disks that its hypervisor prepares itself, by their names there. They are only looked at.</summary>
     public IReadOnlyList<(string Name, string Path)> OfHypervisor { get; init; } = [];
 
+    /// <summary>The shared volumes of its hypervisor that no other guest may write to.</summary>
+    public IReadOnlyList<HypervisorVolume> SharedVolumes { get; init; } = [];
+
     /// <summary>Other files that its hypervisor opens, perhaps without a lock, and whether it uses the page cache for each.</summary>
     public IReadOnlyList<(string Path, bool IsCached)> UnlockedFiles { get; init; } = [];
 
@@ -82,6 +85,9 @@ internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList
 
     /// <summary>Where its hypervisor mounts shares.</summary>
     public IReadOnlyList<string> MountPoints { get; init; } = [];
+
+    /// <summary>The VM. It is set for <see cref="IStorageKind.Check"/>.</summary>
+    public VmName Vm { get; init; }
 
     /// <summary>The VM's process on this host; 0 = none.</summary>
     public int Pid { get; init; }

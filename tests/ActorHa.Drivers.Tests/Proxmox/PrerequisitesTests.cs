@@ -165,6 +165,29 @@ public sealed class PrerequisitesTests : IDisposable
         Assert.Equal(expected, ProxmoxDisks.Exclusive(file).Names.ToArray());
     }
 
+    [Theory]
+    [InlineData("net0: virtio=BC:24:11:00:00:01,bridge=vmbr0", "")]
+    [InlineData("net0: virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20,mtu=9000", "VLAN 20 on the switch, its bridge's MTU")]
+    [InlineData("args: -device mine", "what its args name")]
+    [InlineData("numa0: cpus=0-1,hostnodes=1,memory=512", "NUMA nodes")]
+    public void A_need_that_cannot_be_checked_is_named(string line, string needs) =>
+        Assert.Equal(needs, string.Join(", ", Hypervisors.UncheckedNeeds.Of(Read(line))));
+
+    [Fact]
+    public void Each_shared_volume_of_one_writer_is_identified()
+    {
+        var file = Read(
+            "scsi0: nas:100/base-100-disk-0.qcow2/101/vm-101-disk-0.qcow2", "scsi1: ocfs:101/vm-101-disk-1.raw", "scsi2: san:vm-101-disk-2",
+            "scsi3: san:both,shared=1", "scsi4: tank:vm-101-disk-4", "scsi5: ceph:vm-101-disk-5");
+        ActorHa.Drivers.Storage.HypervisorVolume[] expected =
+        [
+            new("nas:101/vm-101-disk-0.qcow2", "/mnt/pve/nas/images/101/vm-101-disk-0.qcow2", IsMountedAtStart: true),
+            new("ocfs:101/vm-101-disk-1.raw", "/srv/ocfs/images/101/vm-101-disk-1.raw"),
+            new("san:vm-101-disk-2", "/dev/shared/vm-101-disk-2"),
+        ];
+        Assert.Equal(expected, ProxmoxDisks.SharedVolumes(file, _files.Storages()).OrderBy(volume => volume.Name, StringComparer.Ordinal));
+    }
+
     [Fact]
     public void Files_that_are_away_with_their_file_system_are_not_taken_for_empty()
     {

@@ -24,8 +24,17 @@ internal sealed class FolderStorage(StorageSystem system) : IStorageKind
         // Nothing says where this host should have mounted a share, as when it was never set up here.
         foreach (var folder in vm.Folders.Where(folder => folder.MayBeShared && IsEmptyAndLocal(folder.Path)))
             facts = facts.With(new(folder.Path, "is an empty local folder", "mount its share there, or list it in shared-devices"));
-        return facts;
+        var kinds = vm.Folders.Where(folder => folder.MayBeShared).Select(folder => KindOf(vm.Vm, folder.Path)).OfType<DiskIdentity>();
+        return facts with { Identities = facts.Identities.AddRange(kinds.DistinctBy(folder => folder.Name)) };
     }
+
+    /// <summary>
+    /// The journal remembers whether a folder was on a share, because a script may mount that. The ID names the VM, since several guests
+    /// may use one folder.
+    /// </summary>
+    private DiskIdentity? KindOf(VmName vm, string folder) => system.Resolve(folder) is { } real && Mount.Of(system, real) is { } mount
+        ? new(folder, $"{(mount.IsLocal ? "a local folder" : "a share")} of {vm}", IsExact: false)
+        : null;
 
     public void Prepare(VmStorageParts vm)
     {

@@ -12,6 +12,9 @@ internal sealed record LogicalVolume(string Id, string Attributes, string GroupA
     /// <summary>The columns of <c>lvs</c> that <see cref="Parse"/> expects.</summary>
     public const string Columns = "lv_full_name,vg_uuid,lv_uuid,lv_attr,vg_attr,devices";
 
+    /// <summary>The UUID of its volume group.</summary>
+    public string Group { get; private init; } = "";
+
     /// <summary>Some of its extents are on a physical volume that this host does not have.</summary>
     public bool IsPartial => Attributes[8] == 'p';
 
@@ -27,7 +30,8 @@ internal sealed record LogicalVolume(string Id, string Attributes, string GroupA
             if (words is not [var name, var group, var volume, { Length: >= 9 } own, { Length: >= 6 } ofGroup, .. var places]) continue;
             var id = $"LVM-{(group + volume).Replace("-", "", StringComparison.Ordinal)}";
             var physical = places.Where(place => place.StartsWith('/')).Select(place => place.Split('(')[0]);
-            volumes[name] = new(id, own, ofGroup, [.. physical.Union(volumes.GetValueOrDefault(name)?.PhysicalVolumes ?? [])]);
+            var all = physical.Union(volumes.GetValueOrDefault(name)?.PhysicalVolumes ?? []);
+            volumes[name] = new(id, own, ofGroup, [.. all]) { Group = group };
         }
         return volumes;
     }

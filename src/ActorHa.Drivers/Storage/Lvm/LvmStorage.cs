@@ -21,6 +21,11 @@ internal sealed partial class LvmStorage(StorageSystem system) : IStorageKind
     /// <summary>Whether a start would activate what is missing at this path.</summary>
     public bool IsInactive(string path) => InactiveName(path) is { } name && TryFind(name) is not null;
 
+    /// <summary>The name of the volume at this path, and the ID of its group; null if there is no such volume.</summary>
+    public string? PlaceOf(string path) => (ActiveName(path) ?? InactiveName(path)) is { } name && TryFind(name) is { } volume
+        ? $"{name.Split('/')[1]} in the volume group {volume.Group}"
+        : null;
+
     public DiskFacts Check(VmStorageParts vm, DiskFacts facts)
     {
         foreach (var path in vm.Paths)

@@ -1,5 +1,6 @@
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
+using ActorHa.Drivers.Storage;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
@@ -54,19 +55,33 @@ internal static class ProxmoxDisks
     {
         foreach (var drive in file.AllDrives.Where(d => d.IsWritable && IsShared(d, storages)))
         {
-            var path = storages.GetValueOrDefault(drive.Storage ?? "") switch
-            {
-                null => drive.Volume,
-                { Type: "drbd" } => ProxmoxVolume.DrbdDeviceOf(drive.Volume),
-                { Type: "iscsi" } => ProxmoxVolume.LunOf(drive.Volume),
-                { Type: "nvmeof" } => ProxmoxVolume.NamespaceOf(drive.Volume),
-                { VolumeGroup: { } group } => $"/dev/{group}/{ProxmoxVolume.NameOf(drive.Volume)}",
-                { Type: "dir" or "btrfs" } storage => storage.FolderOf("images"),
-                _ => null,
-            };
+            var storage = storages.GetValueOrDefault(drive.Storage ?? "");
+            var path = storage is { Type: "dir" or "btrfs" } ? storage.FolderOf("images") : DeviceOf(drive, storage);
             if (path is not null) yield return (drive.Volume, path);
         }
     }
+
+    /// <summary>See <see cref="VmStorageParts.SharedVolumes"/>.</summary>
+    internal static IEnumerable<HypervisorVolume> SharedVolumes(VmFile file, IReadOnlyDictionary<string, ProxmoxStorage> storages)
+    {
+        foreach (var drive in file.AllDrives.Where(d => d.IsWritable && !d.MayShare && IsShared(d, storages)))
+        {
+            var storage = storages.GetValueOrDefault(drive.Storage ?? "");
+            var name = NameOf(drive);
+            var path = storage is { HasFiles: true } ? $"{storage.FolderOf("images")}/{name.Split(':', 2)[1]}" : DeviceOf(drive, storage);
+            if (path is not null) yield return new(name, path, IsMountedAtStart: storage is { HasFiles: true, Type: not ("dir" or "btrfs") });
+        }
+    }
+
+    private static string? DeviceOf(ProxmoxDrive drive, ProxmoxStorage? storage) => storage switch
+    {
+        null => drive.Volume,
+        { Type: "drbd" } => ProxmoxVolume.DrbdDeviceOf(drive.Volume),
+        { Type: "iscsi" } => ProxmoxVolume.LunOf(drive.Volume),
+        { Type: "nvmeof" } => ProxmoxVolume.NamespaceOf(drive.Volume),
+        { VolumeGroup: { } group } => $"/dev/{group}/{ProxmoxVolume.NameOf(drive.Volume)}",
+        _ => null,
+    };
 
     /// <summary>A logical volume is active only where its VM runs. On another node, any active one of its group stands for it.</summary>
     private static string? ActiveVolume(string group, string name)

@@ -25,6 +25,7 @@ internal sealed class ProxmoxGuestResources(ProxmoxContext pve)
         return new([], [.. images.OfType<RbdImage>()])
         {
             OfHypervisor = [.. ProxmoxDisks.OnDevices(file, storages)],
+            SharedVolumes = [.. ProxmoxDisks.SharedVolumes(file, storages)],
             UnlockedFiles = [.. ProxmoxDisks.Files(file, storages)],
             Folders = [.. pve.Prerequisites.Folders(file)],
             MountPoints = [.. storages.Values.Select(storage => storage.MountPoint).OfType<string>()],
