@@ -157,11 +157,8 @@ public sealed class CommandLine
         var length = For("End maintenance automatically after this time: 30m, 2h");
         var on = new Command("on", "Begin maintenance: nothing is started, stopped or fenced") { length };
         var off = new Command("off", "End maintenance");
-        Act(on, (call, parsed) => call.SendAsync(ApiContract.Maintenance,
-            new MaintenanceCommand(
-                true,
-                parsed.GetValue(length) is { } text && Units.TryDuration(text, out var d) ? (long)d.TotalSeconds : null,
-                _terminal.Operator)));
+        Act(on, (call, parsed) => MaintenanceCommands.BeginAsync(
+            call, parsed.GetValue(length) is { } text && Units.TryDuration(text, out var d) ? (long)d.TotalSeconds : null));
         Act(off, (call, _) => call.SendAsync(ApiContract.Maintenance, new MaintenanceCommand(false, null, _terminal.Operator)));
         return new("maintenance", "Suspend automatic actions in the whole cluster") { on, off };
     }

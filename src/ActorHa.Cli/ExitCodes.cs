@@ -37,6 +37,7 @@ public static class ExitCodes
                long-operation, mailbox-full, many-entries, nobody-is-told, not-in-site, placement-rule, processor-short,
                redundancy-lost, slow-disk, start-order, state-not-kept
              forecast: a VM would stay down, or the cluster is in observe mode
+             maintenance on: a host has not disarmed its watchdog
              cluster stop: a VM has not stopped
              standby on --wait: a guest stays on the host
              protection: a host cannot be fenced

@@ -24,6 +24,7 @@ public sealed class CommandTests
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers[$"POST {path}"] = Yes;
+        if (path == ApiContract.Maintenance) agent.Answers["GET /status"] = Samples.Well;
         var taken = await Run.Plain(agent, line.Split(' '));
         Assert.Equal((ExitCodes.Ok, "accepted (#42): mail is wanted again\n", ""), taken);
         Assert.Equal(($"POST {path}", body), Assert.Single(agent.Heard, heard => heard.Request != "GET /status"));

@@ -13,7 +13,7 @@ public sealed class WaitingTests
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers[$"POST {ApiContract.Maintenance}"] = StartingFor(3, Accepted);
-        var (code, _, error) = await Run.Plain(agent, "maintenance", "on", "--timeout", "5m");
+        var (code, _, error) = await Run.Plain(agent, "maintenance", "off", "--timeout", "5m");
         Assert.Equal((0, "actorha: waiting up to 300 s for the agent to start\n", 4), (code, error, agent.Heard.Count));
     }
 

@@ -89,7 +89,7 @@ public sealed class StatusBuilder(
             Lineage: now.Head.Lineage,
             Index: now.Head.Index,
             ConfigNumber: s.ConfigNumber,
-            Maintenance: s.Maintenance is { } m ? new MaintenanceDto(true, readModel.EndOf(m)) : new MaintenanceDto(false),
+            Maintenance: MaintenanceOf(s, v),
             Alarms: [.. alarms(now)],
             Refusals: [.. waits, .. history?.Refusals(now.Head.Index) ?? []],
             Members: [.. members.All],
@@ -119,6 +119,13 @@ public sealed class StatusBuilder(
 
     private static LinkDto Link(LinkPath path, LinkView links) =>
         new(path.Link, path.Peer.Value, path.IsHeard, InUse: links.Routes.GetValueOrDefault(path.Peer, LinkConfig.Main) == path.Link);
+
+    private MaintenanceDto MaintenanceOf(ClusterState s, View v)
+    {
+        if (s.Maintenance is not { } maintenance) return new(false);
+        List<string> armed = [.. WatchdogProtection.ArmedAndRunning(s, v).Select(host => host.Value)];
+        return new(true, readModel.EndOf(maintenance)) { ArmedHosts = armed.Count > 0 ? armed : null };
+    }
 
     private StatusDto Unread() =>
         new(who.Cluster, who.Name.Value, Role, false, WhyExcluded() ?? "the journal has not been read yet",

@@ -79,7 +79,12 @@ public sealed record BeatsDto(long Sent, long Late, long Heard, IReadOnlyDiction
 /// <summary>Maintenance: nothing is started, stopped or fenced.</summary>
 /// <param name="On">Whether maintenance is on.</param>
 /// <param name="Until">When it ends by itself; null = when somebody ends it.</param>
-public sealed record MaintenanceDto(bool On, DateTimeOffset? Until = null);
+public sealed record MaintenanceDto(bool On, DateTimeOffset? Until = null)
+{
+    /// <summary>The running hosts that have not disarmed their watchdogs for it yet. Left out of the JSON where there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? ArmedHosts { get; init; }
+}
 
 /// <summary>A problem that needs an operator.</summary>
 /// <param name="Name">Name of the runbook page.</param>

@@ -8,6 +8,13 @@ public static class WatchdogProtection
     /// <summary>What softdog calls itself.</summary>
     public const string SoftwareIdentity = "Software Watchdog";
 
+    /// <summary>The hosts that are heard, and whose watchdogs would reset them if they lost their quorum.</summary>
+    public static IEnumerable<MemberName> ArmedAndRunning(ClusterState s, View v) =>
+        from host in s.Config.Hosts.Keys
+        where s.Host(host) is { Watchdog: not null, IsLiving: true }
+        where host == v.Self || v.Peer(host).IsHeard
+        select host;
+
     /// <summary>Whether a timer only raises an alarm, as that of Intel AMT does.</summary>
     /// <param name="identity">Its driver's name for it.</param>
     /// <param name="options">Its flags as sysfs shows them from Linux 6.5 on, such as <c>0x8480</c>; else empty.</param>

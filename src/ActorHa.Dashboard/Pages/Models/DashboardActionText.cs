@@ -54,6 +54,8 @@ internal static class DashboardActionText
             Protect => Until(host?.Unmanaged?.Any(guest => guest.Id == a.Vm) != true, $"{a.Vm} was added", $"{a.Host} is adding it"),
             StandbyOn => Until(staying.Count == 0, $"{a.Host} has no VMs", $"Not moved yet: {UnprotectedGuests.List(staying)}{waits}"),
             StandbyOff => Until(host?.Standby is null, $"{a.Host} takes VMs again", $"{a.Host} is in standby"),
+            MaintenanceOn when status.Maintenance.ArmedHosts is { } armed =>
+                Until(false, "", $"A watchdog can still reset {UnprotectedGuests.List(armed)}"),
             MaintenanceOn => Until(status.Maintenance.On, "Maintenance is on", "Maintenance is off"),
             MaintenanceOff => Until(!status.Maintenance.On, "Maintenance is off", "Maintenance is on"),
             _ => Until(host is { Verdict: "alive", Admitted: true, Off: false }, $"{a.Host} is back", $"{a.Host} is not back yet{waits}"),
