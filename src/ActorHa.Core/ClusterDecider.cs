@@ -67,11 +67,10 @@ public static class ClusterDecider
         (ObserveRules.RecordVms, Modes.Observing),
         (ObserveRules.RecordSilence, Modes.Observing),
 
-        // What has happened to the VMs. Tasks, migrations and adoptions come before StopStray, which would kill their processes. Changed
+        // What has happened to the VMs. Tasks and migrations come before StopStray, which would kill their processes. Changed
         // disks and a VM's departure are recorded before the end of its process, so that no restart uses old facts.
         (OperationRules.Begin, Modes.Normal | Modes.Stopped),
         (MigrationRules.RecordIncoming, Modes.Normal | Modes.Stopped),
-        (StrayRules.Adopt, Modes.Normal | Modes.Stopped),
         (StrayRules.StopStray, Modes.Protected),
         (DiskRules.RecordChanges, Modes.Protected),
         (OutsideRules.RecordDepartureOrArrival, Modes.Protected),
@@ -80,7 +79,7 @@ public static class ClusterDecider
         (ProcessRules.Observe, Modes.Protected),
         (OperationRules.AdoptOrEnd, Modes.Protected),
         (SearchRules.Search, Modes.Normal | Modes.Stopped),
-        (SearchRules.Adopt, Modes.Normal | Modes.Stopped),
+        (AdoptionRules.Adopt, Modes.Normal | Modes.Stopped),
         (ReplicationRules.EndStep, Modes.All),
         (ReplicaReports.RecordChanges, Modes.All),
         (FailoverUndo.GoBack, Modes.Normal),
@@ -88,6 +87,7 @@ public static class ClusterDecider
 
         // Moves, stops and starts. A VM's identity and definition are recorded before a host takes or starts it.
         (GroupMoves.ContinueOrEnd, Modes.Normal),
+        (TiedPartners.MoveBack, Modes.Normal),
         (MoveRules.Begin, Modes.Normal),
         (MoveRules.ConfirmRestart, Modes.Normal),
         (Evacuation.MoveNextVm, Modes.Normal),

@@ -40,13 +40,16 @@ internal static class ConfigCommand
         var returning = c.Config.Hosts.Keys.Except(s.Config.Hosts.Keys).SelectMany(host => Membership.Forgetting(s, host));
         var unsent = UnsentWritesRules.Leave(s, v, c.Config);
         var notes = string.Concat(c.Notes.Select(note => $"; {note}"));
+        var stopped = NewGuests.StoppedAmong(s, v, c);
+        if (stopped.Except(c.KeepStopped).ToList() is [_, ..] unasked) notes += $"; not started: {PlainText.Short(string.Join(", ", unasked))}";
         return Decision.Record(
             "config apply",
             $"{c.Operator} applied configuration {number}{notes}{released}{unsent.Note}{disks.Notes}{mode}{guests}",
             [
                 .. unsent.Events,
                 .. returning, .. GiveBackRules.Before(s, v, c), applied, .. takenOut, .. disks.Events, .. observes,
-                .. removals, .. NewGuests.KeptStopped(s, c), .. number == 1 ? Signatures.Beginning(s, v) : TrustRules.Revocation(s, c),
+                .. removals, .. stopped.SelectMany(vm => NewGuests.KeepStopped(vm, c.Operator)),
+                .. number == 1 ? Signatures.Beginning(s, v) : TrustRules.Revocation(s, c),
                 .. number == 1 ? c.FromBackup : [],
             ]);
     }

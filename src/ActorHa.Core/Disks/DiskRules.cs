@@ -44,6 +44,8 @@ internal static class DiskRules
         foreach (var (vm, state) in s.Derived.Vms)
             if (state is { Pin: { } pin, Wanted: true } && s.Config.Vms.ContainsKey(vm))
                 no.Alarm(AlarmKind.LocalDisk, vm.Value, Tied(vm, pin));
+        // After a restore, the guests that run have yet to be reported.
+        if (HostReports.Awaited(s) is not null) return null;
         // One that was released has its alarm from placement.
         foreach (var (vm, _) in s.Derived.Unstarted)
             if ((DiskAccess.WhyWaitForAPerson(s, vm) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why)

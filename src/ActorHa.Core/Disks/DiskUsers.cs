@@ -32,6 +32,9 @@ internal sealed class DiskUsers
     private readonly Dictionary<VmName, DiskSet> _needs = [];
     private readonly Dictionary<string, List<VmName>> _users = [];
     private readonly ILookup<string, DiskConflict> _unmanaged;
+
+    /// <summary>The VMs that have lost their host, by their disks. Another VM that has waited for one must not get it in between.</summary>
+    private readonly ILookup<string, VmName> _failingOver;
     private readonly KeyValuePair<VmName, VmState>[] _unsettled;
 
     /// <summary>Computes them for one state and one reading of the hypervisors' configurations.</summary>
@@ -54,6 +57,11 @@ internal sealed class DiskUsers
             foreach (var disk in NeededBy(vm).Union(state.Writes).Names)
                 if (!_users.TryAdd(disk, [vm])) _users[disk].Add(vm);
         }
+        _failingOver = (
+            from vm in s.Derived.Vms
+            where vm.Value is { Wanted: true, Owner: not null } && !s.IsOwned(vm.Key)
+            from disk in NeededBy(vm.Key).Names
+            select (Disk: disk, Vm: vm.Key)).ToLookup(use => use.Disk, use => use.Vm);
         _unmanaged = (
             from host in s.Config.Hosts.Keys
             from guest in HostInventory.Unmanaged(s, host)
@@ -89,6 +97,8 @@ internal sealed class DiskUsers
         foreach (var disk in disks.Names)
             foreach (var other in _users.GetValueOrDefault(disk) ?? [])
                 if (other != vm) return new(disk, other, HostOf(other));
+        foreach (var disk in disks.Names)
+            if (_failingOver.Contains(disk) && !_failingOver[disk].Contains(vm)) return new(disk, _failingOver[disk].First(), Host: null);
         // A disk counts as shared only if both guests say so.
         return disks.Names.SelectMany(disk => _unmanaged[disk]).FirstOrDefault()
             ?? SharedBy(vm).Names.SelectMany(disk => _unmanaged[disk]).FirstOrDefault(other => other.Unmanaged!.Disks.Has(other.Disk));

@@ -14,8 +14,6 @@ internal static class DiskAccess
             LocalDisk when q.VmState.Pin is { } pin && !NewestData.OfLocalDisk(q.VmState, host).IsYes =>
                 q.Say(v is null ? $"cannot leave {pin.Host}: {pin.Reason}" : $"has a disk that only {pin.Host} has"),
             OldCopy when NewestData.OfCopies(s, vm, host) is { IsYes: false } data => q.Say($"cannot run on {host}: {data.Reason}"),
-            // A guest that has written to its copy would lose those writes if it were stopped for another copy.
-            UnwrittenCopy when !DrbdCopies.HasDiverged(s, vm, host) => Check(OldCopy, q),
             OutdatedCopy when q.VmState.Replication is { } r && (r.On(host).Outdated is not null || r.Takeover is not null) =>
                 q.Say($"may have newer data on {r.Source} than on {host}"),
             OutdatedCopy when q.VmState.Replication?.Chosen is { } chosen => q.Say($"is to start on the copy that {chosen} has"),

@@ -65,7 +65,6 @@ internal enum ObstacleKind
     // DiskAccess: whether the host has the VM's current data.
     LocalDisk,
     OldCopy,
-    UnwrittenCopy,
     OutdatedCopy,
     NoReplica,
     DataElsewhere,

@@ -75,17 +75,8 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
     /// <summary>The hook lets a migration that has failed start the VM on its source again.</summary>
     public static readonly Purpose HookRestart = HookStart with { Obstacles = HookStart.Obstacles.Remove(Migration) };
 
-    /// <summary>This member's host adopts the only process of a VM, which an operator has started without the hook.</summary>
-    public static readonly Purpose Adopt = new(
-        Subject.Name,
-        [
-            NotJoined, NotAdmitted, AwaitedReport, NotAllowed, NoMemory, Stray, Search, SearchDue, Migration, LocalDisk, UnwrittenCopy,
-            OutdatedCopy, DiskInUse, RequestedDisks,
-        ]);
-
-    /// <summary>The same for a host that is starting up. It adopts the process when it is admitted, and the others have searched.</summary>
-    public static readonly Purpose AdoptAfterSearch =
-        Adopt with { Obstacles = Adopt.Obstacles.RemoveRange([NotAdmitted, Search, SearchDue]) };
+    /// <summary>This member's host adopts the only processes of VMs.</summary>
+    public static readonly Purpose Adopt = new(Subject.None, [NotJoined, NotAdmitted, AwaitedReport]);
 
     /// <summary>An operator moves a VM, wherever to.</summary>
     public static readonly Purpose Move = new(
@@ -110,6 +101,9 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
 
     /// <summary>A VM fails back to this host.</summary>
     public static readonly Purpose Failback = new(Subject.Name, [FailedThere, Operation, Search, Stray, GaveUpThere, NotAnswering]);
+
+    /// <summary>A VM moves to this host for one of its group that can run nowhere else.</summary>
+    public static readonly Purpose Rejoin = new(Subject.Name, [FailedThere, GaveUpThere, Operation, Search, MoveJustFailed, MoveOrdered]);
 
     /// <summary>A host in standby moves a VM away.</summary>
     public static readonly Purpose LeaveStandby = new(Subject.It, [ObstacleKind.Task, MoveJustFailed, MoveOrdered]);

@@ -66,11 +66,25 @@ public static class NewGuests
     /// What keeps added VMs stopped. One may have been started since it was last seen, so all hosts search for it, and a copy that they
     /// find is adopted and wanted. In observe mode, <c>protect</c> does the same.
     /// </summary>
-    internal static IEnumerable<Event> KeptStopped(ClusterState s, ApplyConfig c) =>
-        from vm in c.KeepStopped.Distinct()
-        where !s.IsObserving && c.Config.Vms.ContainsKey(vm) && !s.Vms.ContainsKey(vm)
-        from e in new Event[] { new VmWanted(vm, false, c.Operator), new VmSearchBegan(vm, AfterMaintenance: true) }
-        select e;
+    internal static Event[] KeepStopped(VmName vm, string person) =>
+        [new VmWanted(vm, false, person), new VmSearchBegan(vm, AfterMaintenance: true)];
+
+    /// <summary>The VMs that a configuration adds, and whose guests are stopped. One may be an old copy that must stay off.</summary>
+    internal static List<VmName> StoppedAmong(ClusterState s, View v, ApplyConfig c)
+    {
+        if (s.IsObserving) return [];
+        var guests = s.Config.Hosts.Keys.SelectMany(host => HostInventory.Unmanaged(s, host)).ToList();
+        return [.. c.Config.Vms.Keys.Where(vm => !s.Vms.ContainsKey(vm) && (c.KeepStopped.Contains(vm) || IsStopped(vm)))];
+
+        bool IsStopped(VmName vm)
+        {
+            var config = c.Config.Vms[vm];
+            if (!config.HasOtherStarters) return false;
+            var (id, disks) = (config.Capabilities.IsDefinedInJournal ? vm.Value : config.Definition, v.DisksOf(vm, config));
+            var own = guests.FindAll(guest => guest.Driver == config.Driver && (guest.Id == id || guest.Disks.Names.Any(disks.Has)));
+            return own.Count > 0 && !own.Exists(guest => guest.IsRunning);
+        }
+    }
 
     /// <summary>A guest may have been renamed on one host, and two guests may have the same name.</summary>
     private static bool AreOneGuest(HostGuest a, HostGuest b) =>

@@ -27,23 +27,25 @@ internal static class OutsideRules
         return null;
     }
 
-    /// <summary>
-    /// Whether the process here is the guest that left. One that is incomplete only shows where an open migration was going.
-    /// </summary>
-    public static bool IsTheOneThatLeft(ClusterState s, in SeenVm found)
-    {
-        if (found.Seen is not { Condition: VmCondition.Running, Activity.CameByMigration: true }) return false;
-        var isComplete = found.Seen.Activity.IsInert == false;
-        return isComplete || s.OperationOf(found.Vm) is { IsMigration: true };
-    }
+    /// <summary>Whether the process here is the guest that left. An incomplete one may be receiving it from outside the cluster.</summary>
+    public static bool IsTheOneThatLeft(in SeenVm found) =>
+        found.Seen is { Condition: VmCondition.Running, Activity: { CameByMigration: true, IsInert: false } };
 
-    /// <summary>What records that an operator's migration to an unknown target may have completed before its source was lost.</summary>
-    public static Event[] AfterLoss(in SeenVm found, VmOperation operation)
-    {
-        // A hypervisor that commits migrations itself says where the VM is.
-        if (operation.Migration is not null || found.Config?.Capabilities.CommitsMigrations != false) return [];
-        return [new VmLeftCluster(found.Vm, $"was being migrated to an unknown target when {operation.Host} was lost")];
-    }
+    /// <summary>What records that an operator's migration may have led outside the cluster before its source was lost.</summary>
+    public static Event[] AfterLoss(in SeenVm found, VmOperation operation) => HasKnownTarget(found, operation.Migration)
+        ? []
+        : [new VmLeftCluster(found.Vm, $"was being migrated by a person when {operation.Host} was lost")];
+
+    /// <summary>
+    /// A member that receives a person's migration cannot tell its sender:
+    /// 1. The guest is migrated from a host to a machine outside the cluster, and that host has not recorded the end.
+    /// 2. The guest is migrated back to another host, which takes itself for the target of the first migration.
+    /// 3. That migration fails, and the guest goes on outside.
+    /// A hypervisor that commits migrations itself says where the VM is.
+    /// </summary>
+    private static bool HasKnownTarget(in SeenVm found, VmMigration? migration) =>
+        migration is { IsOurs: true } or { Phase: MigrationPhase.HandedOver }
+        || found.Config?.Capabilities.CommitsMigrations != false;
 
     /// <summary>
     /// What a host's first report in a restored journal says of departures. That report ends its ownership of every VM that has no process
@@ -77,7 +79,7 @@ internal static class OutsideRules
     /// <summary>Only once the journal has the process: until then, nothing else keeps the VM from being started.</summary>
     private static bool HasArrived(ClusterState s, View v, in SeenVm found)
     {
-        if (!IsTheOneThatLeft(s, found)) return false;
+        if (!IsTheOneThatLeft(found)) return false;
         if (VmProcesses.HasUnowned(s, found.Vm, v.Self)) return true;
         var isTarget = s.OperationOf(found.Vm)?.Migration?.Target == v.Self;
         return isTarget || found is { Owned: true, State.Active: true };
@@ -89,7 +91,8 @@ internal static class OutsideRules
         var vm = found.Vm;
         var wasOurs = WasOwnersProcess(v, found);
         if (!wasOurs && !WasOnlyUnownedProcess(s, v, vm)) return null;
-        if (IsSentToMember(s.OperationOf(vm)?.Migration)) return null;
+        var migration = s.OperationOf(vm)?.Migration;
+        if (IsSentToMember(migration) && HasKnownTarget(found, migration)) return null;
 
         Event[] ended = wasOurs ? [new VmExited(vm, found.State.Epoch, ByGuest: false)] : [];
         var search = s.OperationOf(vm) is { IsMigrating: true } ? [] : Searches.Begin(s, v, vm);

@@ -98,7 +98,13 @@ internal static class RestoreRules
         : Decision.Record(
             "journal accept",
             $"{c.Operator} accepts the journal as it is: no VM starts until each host has reported its VMs or is proven off",
-            [new JournalRestored(c.Operator), .. Signatures.Beginning(s, v)]);
+            [new JournalRestored(c.Operator), .. DisksInDoubt(s), .. Signatures.Beginning(s, v)]);
+
+    /// <summary>The lost entries may have given a VM other disks. The host of a running guest ends that doubt.</summary>
+    private static IEnumerable<Event> DisksInDoubt(ClusterState s) =>
+        from vm in s.Config.Vms
+        where vm.Value.Capabilities.IsDefinedInJournal && s.Vm(vm.Key) is { Wanted: true, Unsettled: null }
+        select new VmDisksUnsettled(vm.Key, "the journal was restored from a backup");
 
     /// <summary>
     /// A host reports its running VMs once in each generation, and again when VMs are added. By rule 18, it does so only when it has looked
@@ -126,13 +132,11 @@ internal static class RestoreRules
                 : no.Say(v.Self.Value, because);
         }
         var runs = about.Where(vm => v.Vms[vm] is { Condition: VmCondition.Running } seen && !IsPeoplesOwn(s, vm, seen)).ToList();
-        var byHand = runs.FindAll(vm => first && IsOnlyCopyOnLastHost(s, v, vm));
         var (running, strays, epoch) = (new List<ReportedVm>(), new List<Event>(), s.LastEpoch);
         foreach (var vm in runs)
         {
             var seen = v.Vms[vm];
-            if (IsToAdopt(s, v.Self, vm, seen) || byHand.Contains(vm))
-                running.Add(new(vm, epoch = epoch.Next(), seen.Pid) { Adopted = true });
+            if (IsToAdopt(s, v.Self, vm, seen)) running.Add(new(vm, epoch = epoch.Next(), seen.Pid) { Adopted = true });
             // A manually started copy is recorded in the same entry, so that nobody starts another beside it.
             else if (IsCopy(s, v.Self, vm, seen))
             {
@@ -146,8 +150,11 @@ internal static class RestoreRules
         var reported = new HostReported(v.Self, me.Joined, [.. running]);
         var unsettled = about.Select(vm => RunningDisks.MissedAtRelease(s, v, vm)).OfType<Event>();
         var departures = first ? OutsideRules.AfterRestore(s, v) : [];
-        var wanted = byHand.Where(vm => !s.Vm(vm).Wanted).Select(vm => new VmWanted(vm, true, s.Config.Vms[vm].Driver));
-        Event[] events = [reported, .. wanted, .. strays, .. unsettled, .. departures];
+        // Nobody changes the disks of a plain QEMU while it runs. Those of a libvirt domain are read first.
+        var settled = running.Select(one => one.Vm)
+            .Where(vm => first && s.Vm(vm).Unsettled is not null && s.Config.Vms.GetValueOrDefault(vm) is { HasOtherStarters: false })
+            .Select(vm => new VmDisksUnsettled(vm, null));
+        Event[] events = [reported, .. strays, .. settled, .. unsettled, .. departures];
         return Decision.Record("report", $"{v.Self} reports its running VMs: {names}", events);
     }
 
@@ -155,17 +162,8 @@ internal static class RestoreRules
     {
         var found = s.Derived.Seen(v).First(seen => seen.Vm == vm);
         return OnlyCopy.MayBe(s, v, found)
-            ? new VmSearchBegan(vm, AfterMaintenance: false)
+            ? OnlyCopy.Search(s, v, vm)
             : new VmStrayFound(vm, v.Self, s.Host(v.Self).Joined, v.Run, found.Seen.Pid);
-    }
-
-    /// <summary>Whether a person has started the VM here before a recovery. All other hosts are confirmed off, so it is kept.</summary>
-    private static bool IsOnlyCopyOnLastHost(ClusterState s, View v, VmName vm)
-    {
-        if (!LostMembers.IsLastHost(s, v.Self) || s.Config.Vms.GetValueOrDefault(vm) is not { HasOtherStarters: true }) return false;
-        var seen = v.Vms[vm];
-        if (seen.Activity.IsInert == true || s.Vm(vm).Outside is not null) return false;
-        return IsCopy(s, v.Self, vm, seen);
     }
 
     private static ReportedVm AsItRuns(ClusterState s, MemberName self, VmName vm, VmObservation seen)

@@ -13,6 +13,13 @@ internal static class MigrationEnd
         return m.SourceWaits || m.IsCommittedByHypervisor;
     }
 
+    /// <summary>The end of a migration whose source cannot say where the guest has gone.</summary>
+    public static Decision AfterLoss(ClusterState s, in SeenVm found, string because)
+    {
+        var end = Record(s, found.Vm, because);
+        return end with { Events = [.. end.Events, .. OutsideRules.AfterLoss(found, found.State.Operation!)] };
+    }
+
     /// <summary>The entry after which nobody works on the migration. It settles the move that was ordered.</summary>
     public static Decision Record(ClusterState s, VmName vm, string because)
     {

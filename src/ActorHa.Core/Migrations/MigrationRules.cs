@@ -89,8 +89,7 @@ internal static class MigrationRules
         var isTargetLost = m is null || !operation.Involves(s, m.Target);
         var isSourceDone = isHandedOver || !operation.Involves(s, operation.Host);
         if (!isTargetLost || !isSourceDone) return null;
-        var end = MigrationEnd.Record(s, vm, $"{vm}: a host was lost during {operation}: all hosts search");
-        return end with { Events = [.. end.Events, .. OutsideRules.AfterLoss(found, operation)] };
+        return MigrationEnd.AfterLoss(s, found, $"{vm}: a host was lost during {operation}: all hosts search");
     }
 
     /// <summary>The owner's process has sent its guest away, and the task that would end it is gone.</summary>

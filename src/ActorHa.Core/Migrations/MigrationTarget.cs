@@ -64,7 +64,7 @@ internal readonly struct MigrationTarget(ClusterState s, View v, SeenVm found, V
 
     /// <summary>If the source is still running, it cancels and ends the migration.</summary>
     private Decision Fail(string why, bool isImpossible = false) => _isSourceLost
-        ? MigrationEnd.Record(s, _vm, $"{operation.Host} was lost during the migration of {_vm}, and {why}: all hosts search")
+        ? MigrationEnd.AfterLoss(s, found, $"{operation.Host} was lost during the migration of {_vm}, and {why}: all hosts search")
         : Decision.Record(
             "migration-fail", $"the live migration of {_vm} to {v.Self} is aborted: {why}", new VmMigrationFailed(_vm, why, isImpossible));
 

@@ -38,6 +38,7 @@ internal static class ReplicaReports
             ?? UnsentWritesRules.Overwritten(s, v, vm, r, facts)
             ?? VouchingRules.News(s, v, vm, r, facts)
             ?? SenderClocks.News(s, v, vm, r, facts)
+            ?? Distrust(s, v, vm, r, facts)
             ?? Report(s, v, vm, r, facts);
     }
 
@@ -65,6 +66,19 @@ internal static class ReplicaReports
         var outdated = new VmCopyOutdated(vm, host, r.On(host).Outdated ?? KeptCopy.NameAt(v.Wall), []);
         Event[] doubt = !ReplicaSources.IsUp(s, v, host) ? [outdated] : [];
         return Decision.Record("replica", $"{r.Source} still has the current data of {vm}", [new VmTakeoverDropped(vm), .. doubt]);
+    }
+
+    /// <summary>
+    /// Old files have put the configuration on a host with an outdated copy, whose job may have sent that to a third host. So that host's
+    /// newest snapshot is no replica, and the source's next run makes one.
+    /// </summary>
+    private static Decision? Distrust(ClusterState s, View v, VmName vm, VmReplication r, ReplicationFacts? facts)
+    {
+        if (facts is not { Home: { } home, Snapshot: { } newest } || r.On(home).Outdated is null) return null;
+        if (v.Self == r.Source || r.On(v.Self).Outdated is not null || r.Takeover is not null) return null;
+        var problem = $"{home} may have sent its outdated copy to {v.Self}";
+        var report = new ReplicaReport(s.Host(v.Self).Joined, ReplicaUse.None, problem, null) { Former = newest };
+        return report == r.ReportOf(s, v.Self) ? null : Record($"{vm}: {problem}", new VmReplicaReported(vm, v.Self, report, facts.Kept));
     }
 
     private static Decision? Report(ClusterState s, View v, VmName vm, VmReplication r, ReplicationFacts? facts)

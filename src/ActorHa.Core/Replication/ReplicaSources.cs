@@ -107,9 +107,11 @@ internal static class ReplicaSources
         if (!s.Config.Hosts.ContainsKey(home)) return isUp;
         var wasBegun = HasBegunMigration(s, vm, r, home);
         if (home != v.Self) return isUp && wasBegun;
-        // A host that has just been the source still knows of its own last run, so that alone is not enough.
-        var hasStayedUp = isUp && !HasSourceReturned(s, v, r);
-        return (hasStayedUp || wasBegun) && facts.Jobs.Any(job => job.Target == r.Source && job.LastRun is not null);
+        if (facts.Jobs.Where(job => job.Target == r.Source).Max(job => job.LastRun) is not { } lastRun) return false;
+        if (wasBegun) return true;
+        // A host that has just been the source still knows of its own last run, which began before the data left it.
+        var isRunOfSource = lastRun >= v.Wall - v.SinceLearned(r.Since);
+        return isRunOfSource && isUp && !HasSourceReturned(s, v, r);
     }
 
     /// <summary>Whether the source is back from an outage, during which a person may have failed the VM over.</summary>

@@ -99,7 +99,7 @@ public static class DiskClaims
                 return Decision.Refused($"{old} ({DrbdCopies.WayOut(vm, self.Value)})", isTemporary: true);
         List<Event> events =
             [.. facts.Replicas.Select(copy => new ReplicaRecorded(copy.Resource, self, DrbdCopies.PeerOf(s, copy, facts.AsOf)))];
-        var storage = VmStorage.Of(s, vm, self, facts);
+        var storage = VmStorage.Of(s, vm, self, facts, isInUse: false);
         if (!VmStorage.AreAlike(storage, s.Vm(vm).Storage)) events.Add(new VmStorageRecorded(vm, storage));
         if (events.Count == 0) return Decision.Already($"{self} has the disks of {vm}");
         var replicas = events.OfType<ReplicaRecorded>().Select(replica => $"; {replica.Sentence}");

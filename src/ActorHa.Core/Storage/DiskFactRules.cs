@@ -126,7 +126,8 @@ internal static class DiskFactRules
         var (s, self) = (Trial.Of(real), v.Self);
         if (Presence.Hosts(s, vm).Any(other => other != self && Presence.IsReported(s, vm, other))) return false;
         var wasLast = (real.Vm(vm).Storage?.Host ?? real.Vm(vm).LastHost) == self;
-        if (!Presence.HasProcess(s, vm, self)) return wasLast && !s.IsOwned(vm);
+        var isOnlyCopy = !s.IsOwned(vm) && Searches.CopyHosts(s, vm).SequenceEqual([self]) && HasGuest(s, v, vm);
+        if (!Presence.HasProcess(s, vm, self) && !isOnlyCopy) return wasLast && !s.IsOwned(vm);
         // The backup of a stopped VM starts a process that writes nothing.
         var mayWrite = v.Vms.GetValueOrDefault(vm) is { Condition: VmCondition.Running, Activity.IsBackup: false };
         if (wasLast || mayWrite) return true;

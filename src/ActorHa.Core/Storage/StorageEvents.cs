@@ -28,7 +28,7 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
     /// down, is not one that the VM no longer has, so what was recorded of it stays. A doubt that every host can see is left to each
     /// host's own look, since a dead host could not take it back.
     /// </summary>
-    internal static VmStorage? Of(ClusterState s, VmName vm, MemberName host, DiskFacts facts, bool isInUse = true)
+    internal static VmStorage? Of(ClusterState s, VmName vm, MemberName host, DiskFacts facts, bool isInUse)
     {
         var before = facts.Missing.IsEmpty ? null : s.Vm(vm).Storage;
         var identities = facts.Identities.AddRange(before?.Identities.Where(disk => facts.Missing.Has(disk.Name)) ?? []);

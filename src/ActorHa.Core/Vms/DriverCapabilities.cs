@@ -14,6 +14,7 @@ public sealed record DriverCapabilities
         OwnHaType = "vm",
         Hook = "proxmox",
         Replicates = true,
+        IsDefinedInJournal = false,
         UsualStart = TimeSpan.FromSeconds(2),
         DefinitionsLocked = TimeSpan.FromSeconds(8),
         UsualShutdown = TimeSpan.FromMinutes(3),
@@ -75,6 +76,9 @@ public sealed record DriverCapabilities
 
     /// <summary>Each host has definitions of its own, so one host must get that of a VM which leaves the cluster.</summary>
     public bool DefinesOnOneHost { get; private init; }
+
+    /// <summary>The journal names the disks of its VMs. Otherwise the hypervisor's own files do.</summary>
+    public bool IsDefinedInJournal { get; private init; } = true;
 
     /// <summary>Those of a driver. Of one that is not known, assume that others can start its VMs.</summary>
     public static DriverCapabilities Of(string driver) => driver switch

@@ -34,12 +34,20 @@ internal static class ProcessRules
         var isUnconfirmed = state.Phase != VmPhase.Active && state.Operation is not { IsMigration: true };
         if (isUnconfirmed && KeepsRunning(s, v, own))
             return Decision.Record(
-                "active", $"{vm} runs on {v.Self} ({state.Epoch}, pid {seen.Pid})", new VmActive(vm, state.Epoch, seen.Pid));
+                "active",
+                $"{vm} runs on {v.Self} ({state.Epoch}, pid {seen.Pid})",
+                [new VmActive(vm, state.Epoch, seen.Pid), .. EndOfChoice(vm, state, v.Self)]);
 
         var hasFailed = state is not { Failures: 0, Tries: 0, PowerOffs: 0, GaveUpOn.IsEmpty: true };
         var isSteady = v.Now - seen.Since > own.Config?.SteadyAfter;
         return hasFailed && isSteady ? Decision.Record("steady", $"{vm} is stable again", new VmSteady(vm, state.Epoch)) : null;
     }
+
+    /// <summary>An operator's choice of a host's disks outlasts failed starts, and ends when the guest has run on them.</summary>
+    private static Event[] EndOfChoice(VmName vm, VmState state, MemberName host) =>
+        state is { Storage: { IsAccepted: true } chosen, Start: not null } && chosen.Host == host
+            ? [new VmStorageRecorded(vm, chosen with { IsAccepted = false })]
+            : [];
 
     /// <summary>Nobody executes a stop that this agent process did not commit. Without a reason to leave, the VM keeps running.</summary>
     private static bool KeepsRunning(ClusterState s, View v, in SeenVm own)

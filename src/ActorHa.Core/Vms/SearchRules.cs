@@ -2,15 +2,12 @@ namespace ActorHa.Core;
 
 /// <summary>
 /// Rule 20: a VM that may have gone to another host is not started before every host has searched for it, or is proven off. A single copy
-/// is adopted where it runs; any other is killed first.
+/// is left to <see cref="AdoptionRules"/>; any other is killed first.
 /// </summary>
 internal static class SearchRules
 {
     /// <summary>A search takes milliseconds. One that keeps a VM waiting for this long needs an operator.</summary>
-    private static readonly TimeSpan AlarmAfter = TimeSpan.FromSeconds(10);
-
-    /// <summary>Three readings of a hypervisor's configuration: by then it shows whether a migration was committed.</summary>
-    private static readonly TimeSpan DescribedWithin = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan AlarmAfter = TimeSpan.FromSeconds(10);
 
     /// <summary>A host records what it has found, and ends the searches that are complete with that.</summary>
     public static Decision? Search(ClusterState s, View v, Refusals no)
@@ -27,67 +24,6 @@ internal static class SearchRules
         var ends = complete.SelectMany(vm => Searches.Rest(s, vm).Prepend(new VmSearchEnded(vm)));
         return Decision.Record("search", Sentence(s, v, results, complete), [.. results, .. OutdatedMemory(s, results), .. ends]);
     }
-
-    /// <summary>The only copy of a VM is adopted by the host that it runs on.</summary>
-    public static Decision? Adopt(ClusterState s, View v, Refusals no)
-    {
-        if (s.Derived.Searched.Length == 0) return null;
-        if (!v.IsHost || s.Host(v.Self) is not { IsFit: true } me || me.Boot != v.Boot) return null;
-        foreach (var found in s.Derived.Seen(v))
-        {
-            var (vm, state, seen, owned) = found;
-            if (seen.Condition != VmCondition.Running || !MayKeep(s, v, found) || MigrationRules.IsUnsettled(found)) continue;
-            if (state.Search!.Results.GetValueOrDefault(v.Self) != new SearchResult(me.Joined, seen.Pid)) continue;
-            if (Searches.Unsearched(s, vm) is not null || Searches.CopyHosts(s, vm).Count() > 1 || s.HasStray(vm)) continue;
-            // Rule 3: its owner first makes sure that nothing of it is left there.
-            if (s.IsOwned(vm) && !owned) continue;
-            if (IsConfiguredElsewhere(v, vm)) continue;
-            var epoch = s.LastEpoch.Next();
-            var how = state.Operation is { IsEnding: true } migration
-                ? $"was migrated {(found.Config!.Capabilities.WhyNeverLive is null ? "live " : "")}from {migration.Host} to {v.Self}"
-                : $"was started on or migrated to {v.Self} outside ActorHa: adopted there";
-            var isWanted = !state.Wanted && WasStartedAfterItsStop(v, found);
-            Event[] wanted = isWanted && !seen.Activity.IsBackup ? [new VmWanted(vm, true, found.Config!.Driver)] : [];
-            var moved = ReplicaSources.Arrived(s, vm, v.Self);
-            return Decision.Record(
-                "adopt",
-                $"{vm} {how} ({epoch}, pid {seen.Pid})",
-                [.. moved, new VmAdopted(vm, v.Self, me.Joined, epoch, seen.Pid), .. wanted, .. Searches.Rest(s, vm)]);
-        }
-        return null;
-    }
-
-    /// <summary>Whether a process without permission may still turn out to be the one to adopt: it is not killed meanwhile.</summary>
-    public static bool MayKeep(ClusterState s, View v, in SeenVm found)
-    {
-        var (vm, state, seen, owned) = found;
-        if (state.Search is not { } search || found.Config is not { } config) return false;
-        if (state.Stray?.Host == v.Self && s.HasStray(vm)) return false;
-        if (MigrationRules.IsLeftOver(v, found)) return false;
-        // A QEMU that ActorHa did not set up has no monitor socket for it, so its guest could never be asked to shut down.
-        if (!config.HasOtherStarters && seen.Epoch is null) return false;
-        if (s.IsOwned(vm) && !owned) return !RunsAtItsOwner(state, search);
-        if (IsConfiguredElsewhere(v, vm) && v.SinceLearned(Math.Max(state.Since, search.Index)) > DescribedWithin) return false;
-        // Of several copies, one is kept: that on its last host, or else on the first by name.
-        var self = v.Self;
-        return self == state.LastHost || Searches.CopyHosts(s, vm).All(other => other != state.LastHost && other.CompareTo(self) >= 0);
-    }
-
-    /// <summary>A stop that was recorded since the search began is newer than the start, unless this agent saw both happen.</summary>
-    private static bool WasStartedAfterItsStop(View v, in SeenVm found)
-    {
-        var (state, search) = (found.State, found.State.Search!);
-        if (state.Since <= search.Index) return search.AfterMaintenance;
-        var stopped = v.Learned.Of(state.Since, v.Now);
-        return state.Operation is null && v.Learned.Of(search.Index, v.Now) < stopped && stopped < found.Seen.Since;
-    }
-
-    /// <summary>An owner reports only after it has recorded the end of its process: what is active then was seen running.</summary>
-    private static bool RunsAtItsOwner(VmState state, VmSearch search) =>
-        search.Results.GetValueOrDefault(state.Owner!.Host) is { } result && (state.Active || result.Pid > 0);
-
-    /// <summary>Proxmox VE commits a migration by moving the configuration: until then the copy here is incomplete.</summary>
-    private static bool IsConfiguredElsewhere(View v, VmName vm) => v.Described.GetValueOrDefault(vm)?.Home is { } home && home != v.Self;
 
     private static Decision? BeginDue(ClusterState s, View v)
     {

@@ -3,33 +3,7 @@ namespace ActorHa.Core;
 /// <summary>Finds VM processes that run without permission.</summary>
 internal static class StrayRules
 {
-    /// <summary>
-    /// Adopts a VM's only copy, even if no hook has asked for its start, because restores and rollbacks remove the hook. It comes before
-    /// <see cref="StopStray"/>.
-    /// </summary>
-    public static Decision? Adopt(ClusterState s, View v, Refusals no)
-    {
-        if (!s.IsPresentBoot(v)) return null;
-        foreach (var found in s.Derived.Seen(v))
-        {
-            var (vm, state, seen, owned) = found;
-            if (seen.Condition != VmCondition.Running || MayRun(state, seen, owned)) continue;
-            // Other rules adopt these.
-            if (RestoreRules.IsToAdopt(s, v.Self, vm, seen) || OperationRules.IsToAdopt(s, found)) continue;
-            if (!OnlyCopy.Is(s, v, found)) continue;
-
-            var epoch = s.LastEpoch.Next();
-            List<Event> events = [new VmAdopted(vm, v.Self, s.Host(v.Self).Joined, epoch, seen.Pid)];
-            var user = seen.Activity.Task?.User ?? found.Config!.Driver;
-            // A backup of a stopped VM ends the process that it has started.
-            if (seen.Activity.IsBackup) events.Add(OperationRecords.Began(s, v, vm, seen.Activity.Task!));
-            else if (!state.Wanted) events.Add(new VmWanted(vm, true, user));
-            return Decision.Record("adopt", $"{vm} was started on {v.Self} outside ActorHa: adopted ({epoch}, pid {seen.Pid})", events);
-        }
-        return null;
-    }
-
-    /// <summary>A process runs here without permission: it is recorded, then stopped (CASES.md, 44).</summary>
+    /// <summary>A process runs here without permission: unless it may be the only copy, it is recorded, then stopped (CASES.md, 44).</summary>
     public static Decision? StopStray(ClusterState s, View v, Refusals no)
     {
         // Until a host has reported after a restore, any of its processes may be legitimate.
@@ -56,12 +30,12 @@ internal static class StrayRules
                 continue;
             }
             if (OperationRules.IsToAdopt(s, found) || MigrationRules.IsPartOfOne(s, v, found)) continue;
-            if (SearchRules.MayKeep(s, v, found)) continue;
+            if (OnlyCopy.MayKeep(s, v, found)) continue;
             if (state.Search is null && OnlyCopy.MayBe(s, v, found))
                 return Decision.Record(
                     "search",
                     $"{vm} runs on {v.Self}, and may be the only copy: the hosts search for other copies",
-                    new VmSearchBegan(vm, AfterMaintenance: false));
+                    OnlyCopy.Search(s, v, vm));
 
             var isExpected = state.Operation is { IsEnding: true } ending && ending.Involves(s, v.Self);
             if (!isExpected) no.Alarm(AlarmKind.StrayVm, vm.Value, $"{vm} runs on {v.Self} without permission: stopping it");

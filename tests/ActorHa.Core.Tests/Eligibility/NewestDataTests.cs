@@ -99,7 +99,7 @@ public sealed class NewestDataTests
         var facts = new DiskFacts { Identities = [Image with { Id = "naa.2" }] };
         Assert.True(NewestData.OfDevices(s, Mail, A, facts).IsYes);
         Assert.True(VmStorage.Of(s, Mail, A, facts, isInUse: false)!.IsAccepted);
-        Assert.False(VmStorage.Of(s, Mail, A, facts)!.IsAccepted);
+        Assert.False(VmStorage.Of(s, Mail, A, facts, isInUse: true)!.IsAccepted);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class NewestDataTests
     {
         var recorded = new VmStorage(A, [Image], new(["r0"])) { Doubts = [NoIdentity] };
         var facts = new DiskFacts { Missing = new([Image.Name, NoIdentity.Name, "/dev/drbd0"]) };
-        Assert.True(VmStorage.AreAlike(recorded, VmStorage.Of(With(recorded).State, Mail, A, facts)));
+        Assert.True(VmStorage.AreAlike(recorded, VmStorage.Of(With(recorded).State, Mail, A, facts, isInUse: true)));
     }
 
     [Fact]

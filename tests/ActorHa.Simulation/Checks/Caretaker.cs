@@ -99,6 +99,9 @@ internal sealed class Caretaker(WorldModel world, Plan plan, HealedSite site)
             foreach (var host in site.Healed.Where(host => host.Hypervisor.ProcessOf(vm) is { ByHand: true }))
                 WorldModel.EndVm(host, host.Hypervisor.ProcessOf(vm)!, byGuest: true);
         foreach (var host in site.Healed)
+            foreach (var process in host.Machine.Processes.Where(process => IsLeftToAPerson(host, process.Vm)).ToList())
+                WorldModel.EndVm(host, process, byGuest: true);
+        foreach (var host in site.Healed)
             foreach (var process in host.Machine.Processes.Where(p => !s.Vms.ContainsKey(p.Vm)).ToList())
                 if (Says($"the unmanaged guest {process.Vm} may write to it")) WorldModel.EndVm(host, process, byGuest: true);
         foreach (var (vm, config) in s.Config.Vms)
@@ -162,6 +165,9 @@ internal sealed class Caretaker(WorldModel world, Plan plan, HealedSite site)
         }
         return false;
     }
+
+    private static bool IsLeftToAPerson(SimMember host, VmName vm) =>
+        host.Mind?.Refusals.Any(r => r.Subject == vm.Value && r.Because.Contains("shut it down yourself", StringComparison.Ordinal)) == true;
 
     private bool HasAlarm(string name, VmName vm) => site.Told.Any(r => r.Subject == vm.Value && r.Kind?.Name() == name);
 

@@ -110,11 +110,13 @@ public static class DirectedLimitsOfGuests
             In(w, 3, () => People.StartPastTheHook(w, A(w), Vm4));
             In(w, 4, () => StartAgent(A(w)));
         }, 15, Libvirt),
-        new("a stopped VM is started by hand on a host that may not have it", w =>
+        new("a stopped VM is started by hand on the disk of an unmanaged guest", w =>
         {
             Stop(w, Vm0);
-            In(w, 5, () => People.StartPastTheHook(w, B(w), Vm0));
-        }, 15, Libvirt.With(Vm0, vm => vm with { Hosts = [vm.Hosts[0]] })),
+            In(w, 3, () => w.Inventory.Create(A(w), "clone", w.Storage.Configured(Vm0)!));
+            In(w, 12, () => People.StartPastTheHook(w, B(w), Vm0));
+            In(w, 20, () => w.Inventory.Stop(w.Inventory.Unmanaged[^1]));
+        }, 25, Libvirt),
         new("a VM that may have left the cluster is started by hand", w =>
         {
             w.Outside.Take(A(w), Vm0, TimeSpan.FromSeconds(30));

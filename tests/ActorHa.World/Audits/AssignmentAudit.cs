@@ -90,7 +90,6 @@ internal sealed class AssignmentAudit(WorldModel world) : GuaranteeAudit(world, 
             return;
         // Of two copies, one must go.
         if (World.RunsOn(vm.Value).Length > 1) return;
-        if (Exempt(Exemption.StrayAfterRestore, Audit.Restores.IsUnclaimed(found.Guest))) return;
         Breach($"{host} is about to kill {vm}, which was running before the cluster managed it");
     }
 

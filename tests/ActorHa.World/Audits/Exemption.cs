@@ -47,7 +47,6 @@ public sealed class Exemption
     public static Exemption PowerOffAfterRestore { get; } = new(Restore);
     public static Exemption PausedAtRestore { get; } = new(Restore);
     public static Exemption TakeoverLostInRestore { get; } = new(Restore);
-    public static Exemption StrayAfterRestore { get; } = new(Restore);
     public static Exemption ObserveModeAfterRestore { get; } = new(Restore);
 
     public static Exemption ContainerInMaintenance { get; } = new(Power);
@@ -62,7 +61,7 @@ public sealed class Exemption
     public static Exemption RecoveryNotReported { get; } = new(Power);
 
     public static Exemption CopyOfUnclearOrigin { get; } = new(Stops);
-    public static Exemption CopyCannotBeAdopted { get; } = new(Stops);
+    public static Exemption CopyIsSecondWriter { get; } = new(Stops);
     public static Exemption CopyMayNotBeAlone { get; } = new(Stops);
     public static Exemption Preempted { get; } = new(Stops);
     public static Exemption RestartOfStray { get; } = new(Stops);

@@ -12,9 +12,6 @@ internal sealed class OnlyCopyAudit(WorldModel world) : GuaranteeAudit(world, "I
     private readonly Dictionary<VmName, SimGuest> _onlyCopies = [];
     private readonly HashSet<SimGuest> _released = [];
 
-    /// <summary>The hosts that have not answered the open search for a VM.</summary>
-    private readonly Dictionary<VmName, HashSet<MemberName>> _unsearched = [];
-
     public void Spawned(SimMember host, SimProcess process)
     {
         var (s, vm) = (State, process.Vm);
@@ -27,17 +24,16 @@ internal sealed class OnlyCopyAudit(WorldModel world) : GuaranteeAudit(world, "I
         var isUnreported = s.Hosts.Values.Any(other => other.IsLiving && other.Reported < s.Vm(vm).Added);
         if (Exempt(Exemption.CopyOfUnclearOrigin, isUnreported || s.Vm(vm).Operation is { IsMigration: true })) return;
 
-        // The guest is about to write to its disks, so only now can they show whether they had the newest data.
-        var hasOldData = !DiskContents.AreNewestOn(World, vm, host) || Audit.Choices.IsGivenUp(vm, host);
-        if (!Exempt(Exemption.CopyCannotBeAdopted, hasOldData || HasOldOrUsedDisks(process))) _onlyCopies[vm] = process.Guest;
+        if (!Exempt(Exemption.CopyIsSecondWriter, HasUsedDisks(process))) _onlyCopies[vm] = process.Guest;
     }
 
     /// <summary>A host stops or kills its process of a VM that should not be running.</summary>
     public void Ends(ClusterState s, MemberName host, VmName vm)
     {
         if (ProcessOf(host, vm) is not { Guest.IsExecuting: true } process || _onlyCopies.GetValueOrDefault(vm) != process.Guest) return;
-        if (Exempt(Exemption.CopyCannotBeAdopted, HasOldOrUsedDisks(process) || !MayHave(s, host, vm))) return;
-        if (Exempt(Exemption.CopyMayNotBeAlone, MayNotBeAlone(s, host, vm))) return;
+        if (Exempt(Exemption.CopyIsSecondWriter, HasUsedDisks(process))) return;
+        var mayRunOutside = s.Vm(vm).Outside is not null || s.OperationOf(vm) is { IsMigrating: true, Migration: null };
+        if (Exempt(Exemption.CopyMayNotBeAlone, mayRunOutside)) return;
         if (Exempt(Exemption.CopyOfUnclearOrigin, Now - process.Guest.StartedAt < SearchToEntry)) return;
         Breach($"{host} stops the only copy of {vm}, which a person has started");
     }
@@ -57,12 +53,6 @@ internal sealed class OnlyCopyAudit(WorldModel world) : GuaranteeAudit(world, "I
             case VmGivenBack { IsReleased: true } given when s.IsOwned(given.Vm):
                 if (ProcessOf(s.Vm(given.Vm).Owner!.Host, given.Vm) is { } kept) _released.Add(kept.Guest);
                 break;
-            case VmSearchBegan search:
-                var asked = search.Hosts.IsEmpty ? s.Config.Hosts.Keys : search.Hosts.Union(search.Postponed);
-                _unsearched[search.Vm] = [.. asked];
-                break;
-            case VmSearched searched: _unsearched.GetValueOrDefault(searched.Vm)?.Remove(searched.Host); break;
-            case VmSearchEnded ended: _unsearched.Remove(ended.Vm); break;
             case VmStrayFound stray:
                 Ends(s, stray.Host, stray.Vm);
                 CheckNotReleased(s, stray.Host, stray.Vm);
@@ -75,40 +65,16 @@ internal sealed class OnlyCopyAudit(WorldModel world) : GuaranteeAudit(world, "I
     {
         if (ProcessOf(host, vm) is not { } process || !_released.Contains(process.Guest)) return;
         if (World.RunsOn(vm.Value).Length != 1 || s.Vm(vm) is not { Epoch.Number: 0, Wanted: true }) return;
-        if (Exempt(Exemption.StrayAfterRestore, Audit.Restores.IsUnclaimed(process.Guest))) return;
         Breach($"{host} is about to kill {vm}, which was released");
     }
 
     private SimProcess? ProcessOf(MemberName host, VmName vm) => World.Member(host).Hypervisor.ProcessOf(vm);
 
-    /// <summary>Whether no member can know that the VM runs nowhere else.</summary>
-    private bool MayNotBeAlone(ClusterState s, MemberName host, VmName vm)
-    {
-        if (s.Vm(vm).Outside is not null) return true;
-        if (s.OperationOf(vm) is { IsMigrating: true, Migration: null }) return true;
-        if (s.Config.Hosts.Keys.Any(other => s.Host(other).Reported < s.Restored)) return true;
-
-        var others = s.Config.Hosts.Keys.Where(other => other != host && s.Host(other).IsLiving);
-        return others.Any(other => s.Host(other).Reported < s.Vm(vm).Added || _unsearched.GetValueOrDefault(vm)?.Contains(other) == true);
-    }
-
-    private bool MayHave(ClusterState s, MemberName host, VmName vm)
-    {
-        var config = s.Config.Vms[vm];
-        if (s.Host(host) is not { IsFit: true, Leaving: false } || !config.MayRunOn(host)) return false;
-
-        // A DRBD copy may have lost its link or its disk since the start.
-        if (DiskContents.DrbdResources(World, vm).Any() && !DiskContents.AreNewestOn(World, vm, World.Member(host))) return false;
-        var arriving = s.Vms.Count(other => other.Value.MoveTo == host || other.Value.Operation?.Migration?.Target == host);
-        return HostMemory.Used(s, host) + ((arriving + 1) * config.MemoryMb) <= s.Config.Hosts[host].MemoryMb;
-    }
-
-    private bool HasOldOrUsedDisks(SimProcess process)
+    private bool HasUsedDisks(SimProcess process)
     {
         var disks = World.Storage.DisksOf(process);
-        if (!disks.Equals(World.Storage.Configured(process.Vm)) || State.Vm(process.Vm).Unsettled is not null) return true;
-        // A VM that is being started holds its disks before it has a process.
-        var starting = State.Config.Vms.Keys.Where(vm => vm != process.Vm && State.PhaseOf(vm) == VmPhase.Starting);
+        // A VM that has a host holds its disks before it has a process.
+        var starting = State.Config.Vms.Keys.Where(vm => vm != process.Vm && State.IsOwned(vm));
         if (starting.Any(vm => SimStorage.Overlap(World.Storage.Configured(vm), disks))) return true;
         return World.Hosts.SelectMany(host => host.Machine.Processes).Select(other => other.Guest)
             .Concat(World.Inventory.Unmanaged.Select(other => other.Guest))
