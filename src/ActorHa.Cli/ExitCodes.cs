@@ -38,7 +38,7 @@ public static class ExitCodes
                redundancy-lost, slow-disk, start-order, state-not-kept
              forecast: a VM would stay down, or the cluster is in observe mode
              maintenance on: a host has not disarmed its watchdog
-             cluster stop: a VM has not stopped
+             cluster stop: a VM has not stopped, or its last replication has failed or not ended
              standby on --wait: a guest stays on the host
              protection: a host cannot be fenced
              hook status: a hypervisor's hook is not active

@@ -57,7 +57,7 @@ public sealed class ClusterCommandTests
         agent.Answers["GET /status"] = With(replication with { LastRunFailure = failure });
 
         var (code, _, error) = await stop;
-        Assert.Equal((ExitCodes.Ok, message), (code, error));
+        Assert.Equal((failure is null ? ExitCodes.Ok : ExitCodes.NeedsAttention, message), (code, error));
     }
 
     private static async Task<FakeAgent> AgentAsync(StatusDto status)

@@ -50,9 +50,9 @@ internal static class ClusterCommands
             var left = status.Vms.Where(vm => vm.Host is not null).ToList();
             if (status.Stopped && left.Count == 0)
             {
-                await AwaitLastRunsAsync(call, status);
+                var isSent = await AwaitLastRunsAsync(call, status);
                 await call.Terminal.Out.WriteLineAsync("all VMs are stopped: the hosts can be shut down");
-                return ExitCodes.Ok;
+                return isSent ? ExitCodes.Ok : ExitCodes.NeedsAttention;
             }
             if (WhyNotWait(status, left, result.Index, call.Terminal.Clock.GetElapsedTime(began)) is { } why)
             {
@@ -65,7 +65,8 @@ internal static class ClusterCommands
     }
 
     /// <summary>Waits for the last writes of replicated VMs, and names those that were not sent.</summary>
-    private static async Task AwaitLastRunsAsync(CommandContext call, StatusDto status)
+    /// <returns>Whether all were sent.</returns>
+    private static async Task<bool> AwaitLastRunsAsync(CommandContext call, StatusDto status)
     {
         var began = call.Terminal.Clock.GetTimestamp();
         while (MayStillSend(status) && call.Terminal.Clock.GetElapsedTime(began) < SentWithin)
@@ -74,8 +75,9 @@ internal static class ClusterCommands
             status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
         }
 
-        foreach (var vm in status.Vms)
-            if (WhyUnsent(vm) is { } why) await call.Terminal.Error.WriteLineAsync(Terminal.Plain(why));
+        var unsent = status.Vms.Select(WhyUnsent).OfType<string>().ToList();
+        foreach (var why in unsent) await call.Terminal.Error.WriteLineAsync(Terminal.Plain(why));
+        return unsent.Count == 0;
     }
 
     private static bool MayStillSend(StatusDto status) =>
