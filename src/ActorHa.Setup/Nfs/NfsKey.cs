@@ -44,13 +44,16 @@ public sealed class NfsKey(LocalMachine host)
     public bool IsInstalled(string cluster, MemberAddress self, IPAddress server) =>
         File.Exists(_key) && Installations.Contains(Installation(cluster, self, server));
 
-    /// <summary>Makes the key if it is missing, and logs in to the server once. ssh may ask for root's password on the terminal.</summary>
+    /// <summary>
+    /// Makes the key if it is missing, and logs in to the server once. On the terminal, ssh asks whether a new host key is right, and for
+    /// root's password.
+    /// </summary>
     /// <exception cref="SetupException">A program has failed.</exception>
     public void Install(string cluster, MemberAddress self, IPAddress server)
     {
         if (!File.Exists(_key)) Make();
         var script = NfsServerScript.For(cluster, self.Name, PublicKey());
-        if (host.RunLong(Ssh, ["-o", "StrictHostKeyChecking=accept-new", $"root@{server}", script]) is { } why)
+        if (host.RunLong(Ssh, [$"root@{server}", script]) is { } why)
             throw new SetupException(LastLine(why));
         var lines = Installations.Union([Installation(cluster, self, server)]);
         SetupFiles.WritePublic(_record, string.Concat(lines.Select(line => $"{line}\n")));

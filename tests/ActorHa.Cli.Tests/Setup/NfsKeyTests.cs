@@ -72,7 +72,7 @@ public sealed class NfsKeyTests : IDisposable
         var config = ClusterConfigReader.Parse(plan.Text + Step().SettingFor(plan, Self)).Whole();
         Assert.True(NfsKey.IsUsedBy(config));
         Assert.Empty(Step().CatchUp(Self, config, mayLogIn: true, "actorha init"));
-        Assert.Equal(["-o StrictHostKeyChecking=accept-new root@192.0.2.13"], _logins);
+        Assert.Equal(["root@192.0.2.13"], _logins);
         Assert.EndsWith("Logging in to 192.0.2.13 as root, to install this host's key.\n", _said.ToString());
     }
 

@@ -46,7 +46,7 @@ internal sealed partial class RootTerminal(LabClient lab, Action<string> say)
         return (process.ExitCode, string.Join('\n', lines));
     }
 
-    private static bool IsQuestion(string line) => line is [.., ':' or ']', ' '] && !line.Contains('\r');
+    private static bool IsQuestion(string line) => line is [.., ':' or ']', ' '] or [.., ')', '?', ' '] && !line.Contains('\r');
 
     /// <summary>A progress line that the command has erased again.</summary>
     [GeneratedRegex(@"(  still working \(\d+ s\)\r)+ +\r")]

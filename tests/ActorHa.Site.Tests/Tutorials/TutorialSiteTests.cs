@@ -139,6 +139,7 @@ public abstract partial class TutorialSiteTests(ITestOutputHelper output, string
         {
             _answers++;
             if (PasswordQuestion().IsMatch(question)) return Description.Chassis.Password;
+            if (question.StartsWith("Are you sure you want to continue connecting", StringComparison.Ordinal)) return "yes";
             if (question.Contains("[y/n", StringComparison.OrdinalIgnoreCase)) return "y";
             var text = OtherAnswerTo(question) ?? answer(question);
             if (text is null) throw new InvalidOperationException($"the manual has no answer to: {question}");
