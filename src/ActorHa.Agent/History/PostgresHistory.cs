@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using ActorHa.Core;
@@ -21,7 +22,7 @@ public sealed class PostgresHistory : HistoryDatabase
     public PostgresHistory(string connection, string? password, string cluster, MemberName member)
     {
         _schema = NameOf($"actorha.{cluster}.{member}");
-        _to = new NpgsqlConnectionStringBuilder(connection)
+        _to = new NpgsqlConnectionStringBuilder(WithSslMode(connection))
         {
             SearchPath = $"\"{_schema}\"",
             ApplicationName = $"actorha {member}",
@@ -35,6 +36,9 @@ public sealed class PostgresHistory : HistoryDatabase
 
     /// <inheritdoc/>
     public override string Name => $"PostgreSQL at {_to.Host}, schema {_schema}";
+
+    /// <summary>How the connection is protected.</summary>
+    public SslMode SslMode => _to.SslMode;
 
     internal override string ConnectionString { get; }
 
@@ -67,6 +71,19 @@ public sealed class PostgresHistory : HistoryDatabase
 
     /// <inheritdoc/>
     protected override DbConnection Make() => new NpgsqlConnection(ConnectionString);
+
+    /// <summary>Npgsql's own default verifies no server. A mode in the string comes later, and so replaces ours.</summary>
+    private static string WithSslMode(string connection)
+    {
+        var hosts = new NpgsqlConnectionStringBuilder(connection).Host?.Split(',', StringSplitOptions.TrimEntries) ?? [];
+        return hosts.All(IsLocal) ? connection : $"SSL Mode={SslMode.VerifyFull};{connection}";
+    }
+
+    /// <summary>Whether a host, which may have a port, is a Unix socket or a loopback address.</summary>
+    private static bool IsLocal(string host) =>
+        host is ['/' or '@', ..]
+        || host.Split(':')[0].Equals("localhost", StringComparison.OrdinalIgnoreCase)
+        || (IPEndPoint.TryParse(host, out var server) && IPAddress.IsLoopback(server.Address));
 
     private static string NameOf(string whole) => whole.Length <= MaxName ? whole
         : $"{whole[..(MaxName - 9)]}.{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(whole)))[..8]}";

@@ -1,6 +1,7 @@
 using ActorHa.Agent.History;
 using ActorHa.Core;
 using ActorHa.TestKit;
+using Npgsql;
 
 namespace ActorHa.Agent.Tests.History;
 
@@ -78,6 +79,20 @@ public sealed class PostgresHistoryTests
             Assert.Equal(10, bench.Copy!.Status.Index);
         }
         await bench.CopiedAsync();
+    }
+
+    [Theory]
+    [InlineData("Host=db.example.org", SslMode.VerifyFull)]
+    [InlineData("Server=192.0.2.7:5433", SslMode.VerifyFull)]
+    [InlineData("Host=localhost,db.example.org", SslMode.VerifyFull)]
+    [InlineData("Host=db.example.org; SslMode=Require", SslMode.Require)]
+    [InlineData("Host=db.example.org; SSL Mode=Prefer", SslMode.Prefer)]
+    [InlineData("Host=/run/postgresql", SslMode.Prefer)]
+    [InlineData("Host=localhost:5433,127.0.0.1,[::1]:5432", SslMode.Prefer)]
+    public void A_server_on_another_machine_is_verified_unless_the_settings_say_otherwise(string connection, SslMode mode)
+    {
+        var history = new PostgresHistory(connection, "password", "office", new("applejack"));
+        Assert.Equal(mode, history.SslMode);
     }
 
     private static PostgresHistory Of(PostgresServer server, string member) =>
