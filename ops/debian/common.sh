@@ -7,6 +7,8 @@ mask_record=/var/lib/actorha-package/etcd-masked
 watchdog_record=/var/lib/actorha-package/watchdog-units
 watchdog_options=/etc/modprobe.d/actorha-watchdog.conf
 watchdog_boot=/var/lib/actorha-package/watchdog-boot
+# Also written by it: keeps systemd from feeding the timer during a reboot.
+watchdog_manager=/etc/systemd/system.conf.d/zz-actorha-watchdog.conf
 
 has_systemd() { [ -d /run/systemd/system ]; }
 

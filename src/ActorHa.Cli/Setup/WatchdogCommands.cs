@@ -20,6 +20,7 @@ internal sealed class WatchdogCommands(CommandContext call, SetupMachine machine
         if (_setup.Proxmox.WhyNeeded() is { } needed) throw new SetupException(needed);
         List<string> steps = [$"load {driver} with nowayout, now and at every boot: once its timer runs, only a reboot stops it"];
         steps.Add("blacklist the other watchdog drivers, which could take its device's number");
+        steps.Add("turn systemd's RebootWatchdogSec off, so that only the agent feeds the timer");
         if (_setup.Proxmox.StartsAtBoot)
             steps.Add("mask watchdog-mux, pve-ha-lrm and pve-ha-crm, so that Proxmox VE's HA no longer works on this host");
         PrintPlan([.. steps, .. _setup.Boot.Plan()]);

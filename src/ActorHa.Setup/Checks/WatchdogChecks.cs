@@ -28,6 +28,9 @@ public static class WatchdogChecks
             return $"Proxmox VE's watchdog-mux holds {config.Device}";
         if (device.IsSoftware && !config.ForceSoftdog) return $"{config.Device} is softdog, which cannot reset a hung kernel";
         if (device.IsAlarmOnly) return $"{config.Device} ({device.Identity}) only raises an alarm, and cannot reset the host";
-        return config.NeedsNowayout && !device.Nowayout ? $"the driver of {config.Device} is loaded without nowayout" : null;
+        if (config.NeedsNowayout && !device.Nowayout) return $"the driver of {config.Device} is loaded without nowayout";
+        return config.Device == KernelWatchdog.First && KernelWatchdog.IsFedInReboot(machine.Host)
+            ? "systemd's RebootWatchdogSec or KExecWatchdogSec is not off, so a forced reboot extends the timer while guests run"
+            : null;
     }
 }

@@ -61,6 +61,13 @@ public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout,
         }
     }
 
+    /// <summary>Whether systemd would feed the first device during a reboot.</summary>
+    public static bool IsFedInReboot(LocalMachine host)
+    {
+        var times = host.OutputOf("systemctl", ["show", "--value", "--property=RebootWatchdogUSec,KExecWatchdogUSec"]) ?? "";
+        return times.Split('\n', StringSplitOptions.RemoveEmptyEntries).Any(time => time != "0");
+    }
+
     private static KernelWatchdog Of(string folder)
     {
         var module = new FileInfo($"{folder}/device/driver/module").LinkTarget;

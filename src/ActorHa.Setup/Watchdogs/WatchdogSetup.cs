@@ -20,6 +20,12 @@ public sealed class WatchdogSetup(LocalMachine host)
     /// <summary>Proxmox VE's kernel blacklists all watchdog drivers, so modules-load.d would not load one. modprobe by name does.</summary>
     private readonly string _dropIn = host.At("/etc/systemd/system/actorha-agent.service.d/watchdog.conf");
 
+    /// <summary>
+    /// Keeps systemd from setting the timer to ten minutes and feeding it in a reboot. After <c>systemctl reboot --force</c>, the guests
+    /// still run then. A short time would not do: systemd would feed it too, and it would cut every ordinary reboot short.
+    /// </summary>
+    private readonly string _manager = host.At("/etc/systemd/system.conf.d/zz-actorha-watchdog.conf");
+
     /// <summary>Takes the device from Proxmox VE, and gives it back.</summary>
     public ProxmoxWatchdog Proxmox { get; } = new(host);
 
@@ -85,6 +91,7 @@ public sealed class WatchdogSetup(LocalMachine host)
         var blacklist = string.Concat(Blacklist(driver).Select(module => $"blacklist {module}\n"));
         SetupFiles.WritePublic(_options, $"{Header}options {driver} {options}\n{blacklist}");
         SetupFiles.WritePublic(_dropIn, $"{Header}[Service]\nExecStartPre=-/sbin/modprobe {driver}\n");
+        SetupFiles.WritePublic(_manager, $"{Header}[Manager]\nRebootWatchdogSec=off\nKExecWatchdogSec=off\n");
         host.Run("systemctl", ["daemon-reload"]);
         // First the masks: if the boot files fail, watchdog-mux must not get a timer with nowayout at the next boot.
         Proxmox.Take();
@@ -111,7 +118,7 @@ public sealed class WatchdogSetup(LocalMachine host)
         if (OurDriver is { } driver && Proxmox.IsTaken && !Devices.Any(device => device.IsRunning)) host.Run("modprobe", ["-r", driver]);
         var isFree = Proxmox.IsRunning || Devices.All(device => device is { IsRunning: false, CanStop: true });
         var isComplete = Proxmox.IsTaken ? isFree : !IsUnstoppable;
-        foreach (var file in new[] { _dropIn, _options }.Where(File.Exists)) File.Delete(file);
+        foreach (var file in new[] { _dropIn, _manager, _options }.Where(File.Exists)) File.Delete(file);
         var folder = Path.GetDirectoryName(_dropIn)!;
         if (Directory.Exists(folder) && Directory.GetFileSystemEntries(folder).Length == 0) Directory.Delete(folder);
         host.Run("systemctl", ["daemon-reload"]);

@@ -24,6 +24,18 @@ public sealed class MaintainerScriptTests : IDisposable
         Assert.Contains("\"systemctl preset failed on etcd.service\", that is expected", Run("preinst", "install"));
 
     [NeedsFact("sh")]
+    public void An_upgrade_keeps_systemd_from_feeding_a_watchdog_that_was_set_up()
+    {
+        var file = _machine.Host.At(SimulatedProxmoxNode.ManagerDropIn);
+        Run("postinst", "configure");
+        Assert.False(File.Exists(file));
+
+        _machine.With("/etc/modprobe.d/actorha-watchdog.conf", "options iTCO_wdt nowayout=1\n");
+        Run("postinst", "configure");
+        Assert.Contains("[Manager]\nRebootWatchdogSec=off\n", File.ReadAllText(file));
+    }
+
+    [NeedsFact("sh")]
     public void A_purge_keeps_definitions_that_were_not_given_back()
     {
         _machine.With("/var/lib/actorha/libvirt/wiki.json", "<domain/>");

@@ -9,13 +9,14 @@ namespace ActorHa.Cli.Tests.Setup;
 internal sealed class SimulatedProxmoxNode : IDisposable
 {
     public const string Mux = "watchdog-mux.service", Lrm = "pve-ha-lrm.service", Crm = "pve-ha-crm.service";
+    public const string ManagerDropIn = "/etc/systemd/system.conf.d/zz-actorha-watchdog.conf";
 
     private readonly TestMachine _machine = new();
     private readonly Dictionary<string, string> _loaded = [];
 
     public SimulatedProxmoxNode(string driver = "softdog", bool nowayout = false)
     {
-        Host = _machine.Host with { Run = Run };
+        Host = _machine.Host with { Run = Run, OutputOf = Show };
         With("/usr/sbin/watchdog-mux", "").With("/etc/pve/nodes/pve1/config", "").With("/run/lock/.keep", "");
         With("/proc/cpuinfo", "vendor_id\t: GenuineIntel\n").With("/etc/systemd/system/.keep", "");
         Load(driver, nowayout);
@@ -46,6 +47,13 @@ internal sealed class SimulatedProxmoxNode : IDisposable
     public void Dispose() => _machine.Dispose();
 
     private string UnitFile(string unit) => Host.At($"/etc/systemd/system/{unit}");
+
+    /// <summary>systemd's defaults are those of its system.conf, and it prints "off" as 0.</summary>
+    private string? Show(string program, IReadOnlyList<string> arguments)
+    {
+        if (arguments is not ["show", _, "--property=RebootWatchdogUSec,KExecWatchdogUSec"]) return null;
+        return Read(ManagerDropIn).Contains("[Manager]\nRebootWatchdogSec=off\n") ? "0\n0\n" : "10min\n0\n";
+    }
 
     private string? Run(string program, IReadOnlyList<string> arguments)
     {

@@ -39,6 +39,23 @@ public sealed class WatchdogSetupTests
         Assert.Equal((false, false, ""), (setup.IsSetUp, node.IsReset, node.Read(DropIn)));
     }
 
+    [Fact]
+    public void Systemd_does_not_feed_the_timer_in_a_reboot_until_the_release()
+    {
+        using var node = new SimulatedProxmoxNode();
+        var setup = new WatchdogSetup(node.Host);
+        setup.Apply(Driver);
+        Assert.Null(Problem(node));
+
+        // As the set-up of 0.8.0 has left it.
+        File.Delete(node.Host.At(ManagerDropIn));
+        Assert.Contains("RebootWatchdogSec", Problem(node));
+
+        setup.Apply(Driver);
+        setup.Release();
+        Assert.Equal("", node.Read(ManagerDropIn));
+    }
+
     [Theory]
     [InlineData("/etc/pve/ha/resources.cfg", "# note\nct: 200\n\tstate ignored\n", Driver, "ha-manager remove ct:200")]
     [InlineData("/run/watchdog-mux.active/.keep", "", Driver, "still uses the watchdog")]
