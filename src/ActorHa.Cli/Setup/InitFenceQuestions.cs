@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.NetworkInformation;
 using ActorHa.Import;
 
@@ -111,11 +112,15 @@ internal static class InitFenceQuestions
         var option = $"--plug {host}=ADDRESS,MAC";
         var address = Address(given.ElementAtOrDefault(0), option, $"IP address of the plug of {host}", answers);
         var mac = answers.Get(given.ElementAtOrDefault(1), option, $"MAC address of {address}", null, WhyNoMac);
-        return new DeviceDraft($"plug-{host}")
+        var device = new DeviceDraft($"plug-{host}")
         {
             Notes = { $"It can fence {host} only after actorha fence drill {host}." },
             Keys = { ("driver", driver), ("address", address), ("mac", mac) },
         };
+        if (driver != "shelly" || answers.Network.CertificateOf(IPAddress.Parse(address)) is not { } fingerprint) return device;
+        device.Keys.Add(("https", "yes"));
+        device.Keys.Add(("fingerprint", fingerprint));
+        return device;
     }
 
     private static string? Given(InitOptions options, HostDraft host) =>

@@ -27,6 +27,8 @@ internal static class InitPlanText
         if (config.Name == "actorha") yield return "Its name (--name) cannot be changed later.";
         foreach (var (name, link) in config.Links)
             yield return $"Link {name}: {string.Join(", ", link.Addresses.Select(at => $"{at.Key} ({at.Value})"))}";
+        foreach (var (name, plug) in config.Devices.Where(device => device.Value.IsSmartPlug()))
+            if (plug.Options.TryGetValue("fingerprint", out var pinned)) yield return $"{name} uses HTTPS, with the certificate {pinned}";
         yield return $"Memory for VMs: {string.Join(", ", config.Hosts.Select(h => $"{h.Key} {Units.PrintMebibytes(h.Value.MemoryMb)}"))}";
         yield return config.Vms.Count == 0 ? "No VMs yet." : $"VMs: {string.Join(", ", config.Vms.Select(vm => NameOf(vm.Key, vm.Value)))}";
     }
@@ -53,7 +55,7 @@ internal static class InitPlanText
     {
         var config = choices.Plan.Config;
         if (choices.IsWitness)
-            yield return "This witness will have the CA's key. When all have joined, run actorha secrets rotate on a host.";
+            yield return "This witness will have the CA's key until all have joined. The hosts then replace it.";
         if (config.Witnesses.Count == 0 || config.Devices.Count == 0) yield break;
         yield return config.Policies.WitnessFences
             ? "The witness gets the fence passwords, so whoever takes it controls the hosts."

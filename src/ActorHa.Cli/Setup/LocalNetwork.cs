@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using ActorHa.Drivers.Fencing.Http;
 using ActorHa.Import;
 
 namespace ActorHa.Cli.Setup;
@@ -17,6 +18,11 @@ internal sealed record LocalNetwork(
     Func<IPAddress, IPAddress?> SourceTo,
     Func<string, IReadOnlyList<IPAddress>> Lookup)
 {
+    private const int HttpsPort = 443;
+
+    /// <summary>A smart plug has a slow processor, and is on Wi-Fi.</summary>
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(0.5);
@@ -26,6 +32,9 @@ internal sealed record LocalNetwork(
 
     /// <summary>Measures the round trip to an address; null if nothing answers there.</summary>
     public Func<IPAddress, TimeSpan?> RoundTripTo { get; init; } = _ => null;
+
+    /// <summary>The fingerprint of the certificate at an address's HTTPS port; null if it offers no HTTPS.</summary>
+    public Func<IPAddress, string?> CertificateOf { get; init; } = _ => null;
 
     /// <summary>This machine's addresses on interfaces without a MAC address, such as those of WireGuard and OpenVPN.</summary>
     public IReadOnlyList<IPAddress> InTunnels { get; init; } = [];
@@ -49,6 +58,7 @@ internal sealed record LocalNetwork(
             name => known.TryGetValue(name, out var addresses) ? addresses : known[name] = AskResolver(name))
         {
             RoundTripTo = Measure,
+            CertificateOf = AskForCertificate,
             InTunnels = AddressesOn(tunnels),
             OnPrivateBridges = AddressesOn(bridges),
         };
@@ -145,6 +155,9 @@ internal sealed record LocalNetwork(
         var result = (SocketError)(int)socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
         return result is SocketError.Success or SocketError.ConnectionRefused ? time : null;
     }
+
+    private static string? AskForCertificate(IPAddress device) =>
+        DeviceCertificate.FingerprintAsync(new(device, HttpsPort), HandshakeTimeout).GetAwaiter().GetResult();
 
     private static IPAddress[] AskResolver(string name)
     {

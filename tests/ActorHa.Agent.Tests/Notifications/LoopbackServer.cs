@@ -23,6 +23,8 @@ internal abstract class LoopbackServer : IDisposable
 
     public string Address => $"{_listener.LocalEndpoint}";
 
+    public X509Certificate2 Certificate => _certificate!;
+
     /// <summary>The key that makes a channel trust this server.</summary>
     public string CaFile { get; private set; } = "";
 

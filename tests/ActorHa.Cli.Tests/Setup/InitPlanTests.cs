@@ -169,6 +169,20 @@ public sealed class InitPlanTests : IDisposable
         Assert.Contains("--plug a=ADDRESS,MAC is missing", refusal.Message);
     }
 
+    [Theory]
+    [InlineData("shelly", "443")]
+    [InlineData("tasmota", "80")]
+    public void A_Shelly_that_offers_HTTPS_is_reached_that_way_with_its_certificate_pinned(string kind, string port)
+    {
+        var print = new string('a', 64);
+        var network = TestMachine.Network("ash") with { CertificateOf = plug => $"{plug}" == "192.0.2.31" ? print : null };
+        var options = Chassis with { Fence = kind, Plugs = ["a=192.0.2.31,a8032ab12345", "b=192.0.2.32,a8032ab12346"] };
+        var devices = Make(options, network: network).Config.Devices;
+
+        Assert.Equal((port, "80"), (devices["plug-a"].Options["port"], devices["plug-b"].Options["port"]));
+        Assert.Equal(kind == "shelly" ? print : null, devices["plug-a"].Options.GetValueOrDefault("fingerprint"));
+    }
+
     [Fact]
     public void With_libvirt_this_hosts_running_domains_are_found_unless_that_is_declined()
     {
@@ -328,10 +342,10 @@ public sealed class InitPlanTests : IDisposable
         _machine.With("/etc/pve/corosync.conf", text + "}\n");
     }
 
-    private InitPlan Make(InitOptions options, string? typed = null)
+    private InitPlan Make(InitOptions options, string? typed = null, LocalNetwork? network = null)
     {
         var terminal = new Terminal { Out = _asked, Error = _asked, In = new StringReader(typed ?? "") };
-        var answers = new InitAnswers(terminal, asks: typed is not null) { Network = TestMachine.Network("ash") };
+        var answers = new InitAnswers(terminal, asks: typed is not null) { Network = network ?? TestMachine.Network("ash") };
         return InitPlan.Make(_machine.Host, options with { Notify = "none" }, answers);
     }
 }
