@@ -67,6 +67,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         var setup = SetupModule.Register(_agent, _heartbeats);
         DoctorModule.Register(_agent, _cluster, vms);
         DefaultsUpgradeJob.Register(_agent, _cluster);
+        FirstRotationJob.Register(_agent, _cluster);
         HookModule.Register(_agent, _cluster);
         HealthModule.Register(_agent, vms);
         _agent.Jobs.Add("failover rehearsal", FailoverRehearsal.RunAsync);

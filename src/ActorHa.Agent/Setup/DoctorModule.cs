@@ -72,11 +72,11 @@ public static class DoctorModule
         var files = new SetupFiles(LocalMachine.This);
         if (s.Trust?.Key is not null || !files.AreUsedBy(agent.Settings) || !File.Exists(files.Peers)) yield break;
         yield return new(
-            "trust",
+            FirstRotationJob.Finding,
             agent.Who.Cluster,
             IsSerious: false,
             "whoever has the files of any member, also of a witness or a removed one, is root on the hosts",
-            "actorha secrets rotate, on a host; the VMs keep running (SECURITY.md)");
+            "the hosts replace the secrets once all members are up, upgraded, and installed from the package (SECURITY.md)");
     }
 
     private static IEnumerable<FindingDto> Delays(ClusterState s, MemberName host) =>

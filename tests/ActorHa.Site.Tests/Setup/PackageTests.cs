@@ -106,6 +106,11 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
             Assert.Equal("/usr/lib/actorha/actorha-agent", agent);
         }
 
+        // Now that all members can, they replace the CA that was made by hand.
+        const string rotated = "cd /etc/actorha/tls; test ! -e next.json && openssl x509 -in ca.crt -noout -subject || true";
+        foreach (var member in Members)
+            await _site.AwaitAsync("a new CA", async () => (await _console.ShellAsync(member, rotated)).Contains("hosts only"), Generous);
+        await _site.AwaitReadyAsync(Say, Generous);
         Assert.Equal(before, await VmProcessesAsync());
         await FailOverAsync();
     }
