@@ -67,11 +67,11 @@ public sealed class NotifyReaderTests
     [InlineData("url = \"https://chat.example.org/in/HIDDEN0123456789abcdef\"")]
     [InlineData("url = \"https://chat.example.org/hooks/HIDDEN\", format = mattermost")]
     [InlineData("url = \"https://chat.example.org/in\", headers { X-Api-Key = HIDDEN }")]
-    public void A_secret_in_the_cluster_section_gets_a_warning_that_does_not_repeat_it(string keys)
+    public void A_secret_in_the_cluster_section_is_a_fault_that_does_not_repeat_it(string keys)
     {
-        var warning = Assert.Single(Warnings(Read($"x {{ by = webhook, {keys} }}"))).ToString();
-        Assert.Matches(@"secrets = \[.*member\.secrets\.x-(url|x-api-key)-password-file", warning);
-        Assert.DoesNotContain("HIDDEN", warning, StringComparison.Ordinal);
+        var fault = Assert.Single(Read($"x {{ by = webhook, {keys} }}").Doubts.Faults).ToString();
+        Assert.Matches(@"secrets = \[.*member\.secrets\.x-(url|x-api-key)-password-file", fault);
+        Assert.DoesNotContain("HIDDEN", fault, StringComparison.Ordinal);
     }
 
     [Fact]

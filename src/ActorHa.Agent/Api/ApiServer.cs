@@ -78,7 +78,7 @@ public sealed class ApiServer : IAsyncDisposable
             : Problem(StatusCodes.Status404NotFound, $"there is no host {host}"));
         MapGet(ApiContract.StandbyPlan, query =>
             Task.FromResult(CommandPreview.OfStandby(readModel, new($"{query["host"]}"), isLater: query["later"] == "true")));
-        var parser = new CommandParser(cluster);
+        var parser = new CommandParser(cluster, () => readModel.Now?.State);
         foreach (var (path, type) in parser.Routes)
         {
             MapPost(ApiContract.Preview + path, type, body => Task.FromResult(CommandPreview.Of(readModel, parser.Convert(path, body))));

@@ -21,9 +21,11 @@ public sealed class CommandParser
     private readonly Dictionary<string, (Type Body, Func<object, Command> Convert)> _routes = [];
 
     /// <summary>Creates the parser for a member of this cluster.</summary>
-    public CommandParser(string cluster)
+    /// <param name="cluster">The cluster's name.</param>
+    /// <param name="state">Has the configuration in force, whose secrets may stay.</param>
+    public CommandParser(string cluster, Func<ClusterState?>? state = null)
     {
-        Add<ApplyConfigCommand>(ApiContract.ConfigApply, c => ConfigCommand(cluster, c));
+        Add<ApplyConfigCommand>(ApiContract.ConfigApply, c => ConfigCommand(cluster, c, state?.Invoke()?.ConfigText));
         Add<VmCommand>(ApiContract.Vm, c => c.Action switch
         {
             VmAction.Start => new WantVm(new(c.Vm), true, c.Operator),
@@ -99,15 +101,15 @@ public sealed class CommandParser
         return new(c.Name, role, $"{PasswordHash.Parse(c.Hash ?? "") ?? throw new BadCommandException("hash: this is no password hash")}");
     }
 
-    private static ApplyConfig ConfigCommand(string cluster, ApplyConfigCommand c)
+    private static ApplyConfig ConfigCommand(string cluster, ApplyConfigCommand c, string? inForce)
     {
         var read = ClusterConfigReader.Parse(c.Text);
         // A cluster cannot be renamed.
         if (read.Config?.Name is { } name && name != cluster)
             throw new BadCommandException($"cluster.name: found {name}, expected {cluster}, the cluster of this member (member.cluster)");
         // An older version may have accepted a configuration with such faults, but a new configuration must not have them.
-        if (read.Config is not { } config || read.Doubts.Faults.Count > 0)
-            throw new BadCommandException(string.Join("\n", read.Errors.Concat(read.Doubts.Faults)));
+        var faults = read.Doubts.FaultsOfChange(inForce);
+        if (read.Config is not { } config || faults.Count > 0) throw new BadCommandException(string.Join("\n", read.Errors.Concat(faults)));
         var hash = JournalCodec.Hash(System.Text.Encoding.UTF8.GetBytes(read.Text));
         return new ApplyConfig(read.Text, hash, config, c.ExpectedNumber, c.Operator)
         {

@@ -1,5 +1,6 @@
 using ActorHa.Agent.History;
 using ActorHa.Agent.Quorum;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 using Microsoft.AspNetCore.Builder;
@@ -47,8 +48,10 @@ internal static class HistoryRoute
     private static HistoryEntryDto Entry(HistoryMatch found)
     {
         var e = found.Entry;
-        return new(
-            e.Index, e.When, e.Who.Value, e.Command, e.Because, e.Evidence, [.. e.Events.Select(Print)], found.Learned, found.IsLost)
+        var because = SecretOptions.WithoutDiskLogins(e.Because);
+        var evidence = e.Evidence.Select(SecretOptions.WithoutDiskLogins);
+        var events = e.Events.Select(Print).Select(SecretOptions.WithoutDiskLogins);
+        return new(e.Index, e.When, e.Who.Value, e.Command, because, [.. evidence], [.. events], found.Learned, found.IsLost)
         {
             Drill = e.Events.Select(DrillResultOf).FirstOrDefault(result => result is not null),
             Step = JournalEntryStepMapper.Of(e.Events),
@@ -63,11 +66,12 @@ internal static class HistoryRoute
         _ => null,
     };
 
-    /// <summary>Prints an event without a password's hash, and without a configuration's long text, which /config serves.</summary>
+    /// <summary>Prints an event without a password's hash, a configuration's text or a definition, which may hold secrets.</summary>
     private static string Print(Event e) => e switch
     {
         ConfigurationApplied c => $"ConfigurationApplied {c.Number} sha256 {c.Sha256}",
         DashboardUserSet { User: { } user } set => JournalCodec.Print(set with { User = user with { Hash = "" } }),
+        VmDisksChanged changed => JournalCodec.Print(changed with { Definition = "" }),
         _ => JournalCodec.Print(e),
     };
 

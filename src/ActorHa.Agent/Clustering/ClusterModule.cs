@@ -16,7 +16,8 @@ public sealed class ClusterModule
             settings, agent.Parts.Register, () => model.Now, agent.ClusterServices, agent.Logs.CreateLogger("site"));
         LocalStatus = new LocalStatusProvider(who.Version, () => model.Now, agent.Parts.Figures, tls?.CertificateFile);
         Members = new MemberStatusCollector(who.Name, LocalStatus, () => model.Now, () => Host.Now, tls is not null);
-        Forwarder = new CommandForwarder(agent.Commands, new CommandParser(who.Cluster).Parse, () => Host.Now, IsHost);
+        var parser = new CommandParser(who.Cluster, () => agent.ReadModel.Now?.State);
+        Forwarder = new CommandForwarder(agent.Commands, parser.Parse, () => Host.Now, IsHost);
         agent.ClusterServices.AddRange([Members, Forwarder]);
         agent.Alarms.Add(() => Forwarder.Alarms, AlarmTargets.People | AlarmTargets.Log | AlarmTargets.Peers);
         // The status shows these with the members' reports.

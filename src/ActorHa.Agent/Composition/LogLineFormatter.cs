@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -23,7 +24,7 @@ public sealed class LogLineFormatter() : ConsoleFormatter(FormatterName)
         var message = logEntry.Formatter(logEntry.State, logEntry.Exception);
         var failure = logEntry.Exception is { } e ? $" {e}" : "";
         var at = DateTime.UtcNow.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
-        var text = PlainText.Short(message + failure, MaxLength);
+        var text = PlainText.Short(SecretOptions.WithoutDiskLogins(message + failure), MaxLength);
         textWriter.WriteLine($"{at} {Word(logEntry.LogLevel)}: {logEntry.Category}[{logEntry.EventId.Id}] {text}");
     }
 

@@ -18,15 +18,20 @@ internal static class CommandProbe
     /// <summary>A child that has inherited the output may keep it open after the program has exited.</summary>
     private static readonly TimeSpan OutputWithin = TimeSpan.FromSeconds(0.2);
 
-    public static async Task<ProbeAnswer> RunAsync(ProbeConfig probe, VmName vm, MemberName? host, CancellationToken cancel)
+    /// <summary>The secrets become variables, because every user of this member can read a program's arguments.</summary>
+    public static async Task<ProbeAnswer> RunAsync(
+        ProbeConfig probe, IReadOnlyList<(string Name, string Value)> secrets, VmName vm, MemberName? host, CancellationToken cancel)
     {
         var words = JsonSerializer.Deserialize<string[]>(probe.Target)!;
+        var filter = new SecretFilter();
+        filter.HideArguments(words);
+        foreach (var (_, value) in secrets) filter.Hide(value);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         timeout.CancelAfter(probe.Timeout);
         Process program;
         try
         {
-            program = ConfiguredProgramRunner.Start(words, [("ACTORHA_VM", vm.Value), ("ACTORHA_HOST", host?.Value ?? "")]);
+            program = ConfiguredProgramRunner.Start(words, [("ACTORHA_VM", vm.Value), ("ACTORHA_HOST", host?.Value ?? ""), .. secrets]);
         }
         catch (Win32Exception e)
         {
@@ -38,7 +43,7 @@ internal static class CommandProbe
             try
             {
                 program.StandardInput.Close();
-                var output = ConfiguredProgramRunner.BeginningAsync(program.StandardOutput.BaseStream, timeout.Token);
+                var output = ConfiguredProgramRunner.BeginningAsync(program.StandardOutput.BaseStream, filter, timeout.Token);
                 _ = program.StandardError.BaseStream.CopyToAsync(Stream.Null, timeout.Token);
                 await program.WaitForExitAsync(timeout.Token);
                 if (program.ExitCode == 0) return ProbeAnswer.Ok;

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Quorum;
 using ActorHa.Agent.Vms;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports;
 using Microsoft.Extensions.Logging;
@@ -15,10 +16,16 @@ namespace ActorHa.Agent.Health;
 /// <param name="readModel">The decision loop's state.</param>
 /// <param name="guests">The guest states that the hypervisor reports.</param>
 /// <param name="hypervisor">Null on a witness.</param>
+/// <param name="secrets">This member's secrets.</param>
 /// <param name="tell">Sends findings to the decision loop.</param>
 /// <param name="log">For resumes.</param>
 public sealed partial class HealthJob(
-    ClusterReadModel readModel, GuestStateMonitor guests, IChecksGuests? hypervisor, Action<GuestHealthReported> tell, ILogger log)
+    ClusterReadModel readModel,
+    GuestStateMonitor guests,
+    IChecksGuests? hypervisor,
+    IReadOnlyDictionary<string, Secret> secrets,
+    Action<GuestHealthReported> tell,
+    ILogger log)
 {
     private static readonly TimeSpan ResumeTimeout = TimeSpan.FromSeconds(10);
 
@@ -36,7 +43,7 @@ public sealed partial class HealthJob(
         var monitor = new HealthMonitor();
         // Bounded by the monitor's limit of open probes, and by the drivers' limit of notices.
         var inbox = new ConcurrentQueue<Action>();
-        using var probes = new HealthProbeRunner(hypervisor);
+        using var probes = new HealthProbeRunner(hypervisor, secrets);
         guests.Heard += Hear;
         try
         {

@@ -25,9 +25,9 @@ internal static class ConfiguredProgramRunner
         return ProcessRunner.Isolated(words[0], words[1..], [("HOME", home), ("LANG", "C.UTF-8"), .. variables]);
     }
 
-    /// <summary>Reads a program's output to its end, and returns the beginning.</summary>
-    public static async Task<string> BeginningAsync(Stream output, CancellationToken cancel) =>
-        Excerpt(await ProcessRunner.ReadAsync(output, MaxExcerptBytes, cancel));
+    /// <summary>Reads a program's output to its end, and returns the beginning without the program's secrets.</summary>
+    public static async Task<string> BeginningAsync(Stream output, SecretFilter filter, CancellationToken cancel) =>
+        filter.Clean(Encoding.UTF8.GetString(await ProcessRunner.ReadAsync(output, MaxExcerptBytes, cancel)).Trim());
 
     /// <summary>The beginning of a program's output, as one line for a message.</summary>
     public static string Excerpt(byte[] output) => PlainText.Short(Encoding.UTF8.GetString(output).Trim(), MaxExcerptLength);

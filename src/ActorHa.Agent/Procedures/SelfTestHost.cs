@@ -120,7 +120,7 @@ internal sealed class SelfTestHost(AgentContext agent, JournalCatchUp catchUp)
         {
             KeepStopped = request.Action == SelfTestAction.Create ? [Name.Value] : null,
         };
-        Order(new CommandParser(agent.Who.Cluster).Convert(ApiContract.ConfigApply, body));
+        Order(new CommandParser(agent.Who.Cluster, () => state).Convert(ApiContract.ConfigApply, body));
     }
 
     private void Order(Command command)

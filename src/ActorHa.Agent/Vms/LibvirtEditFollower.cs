@@ -65,9 +65,9 @@ public sealed class LibvirtEditFollower(
         try
         {
             var text = TextWith(s, vm, edit);
-            if (ConfigEdits.WhyInvalid(text) is { } why) return why;
+            if (ConfigEdits.WhyInvalid(text, s.ConfigText) is { } why) return why;
             var request = new ApplyConfigCommand(text, s.ConfigNumber, $"libvirt on {self}");
-            var result = await decide(new CommandParser(s.Config.Name).Convert(ApiContract.ConfigApply, request));
+            var result = await decide(new CommandParser(s.Config.Name, () => s).Convert(ApiContract.ConfigApply, request));
             return result.Accepted ? null : result.Because;
         }
         catch (Exception e) when (e is BadCommandException or TimeoutException or FormatException or Hocon.HoconException)

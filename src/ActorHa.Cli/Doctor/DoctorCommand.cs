@@ -54,7 +54,7 @@ internal static class DoctorCommand
             var site = await call.Agent.GetAsync<SiteDto>(ApiContract.Site, call.Cancel);
             var now = call.Terminal.Clock.GetUtcNow();
             var read = ClusterConfigReader.Parse(current.Text);
-            var cluster = new CheckedCluster(status, site, read.Config ?? ClusterConfig.None, now);
+            var cluster = new CheckedCluster(status, site, read.Config ?? ClusterConfig.None, now) { Secrets = read.Doubts.Secrets };
             if (current.Number > 0) cluster = await WithLateReportsAsync(call, cluster);
             if (current.Number == 0 || read.Config is not null) return (cluster, ClusterChecks.Run(cluster));
             FindingDto unread = new(

@@ -118,7 +118,7 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
         var isConfigured = config.Witnesses.Contains(new(name)) || config.Hosts.ContainsKey(new(name));
         if (!isSelf && !isConfigured && voter is null) throw new SetupException($"there is no member {name}");
         var text = ConfigEdits.Remove(current.Text, name);
-        var invalid = ConfigEdits.WhyInvalid(text);
+        var invalid = ConfigEdits.WhyInvalid(text, current.Text);
         // A witness without the CA's key cannot remove itself, so a host may remove it while it runs.
         var mayRun = Revokes && !config.Hosts.ContainsKey(new(name));
         var status = await CheckAsync(
@@ -219,7 +219,7 @@ internal sealed class MemberChanges(CommandContext call, SetupMachine machine)
 
     private async Task ApplyAsync(ConfigDto current, string text)
     {
-        if (ConfigEdits.WhyInvalid(text) is { } why) throw new SetupException($"the configuration would be refused: {why}");
+        if (ConfigEdits.WhyInvalid(text, current.Text) is { } why) throw new SetupException($"the configuration would be refused: {why}");
         var command = new ApplyConfigCommand(text, current.Number, call.Terminal.Operator);
         var result = await call.Agent.PostAsync(ApiContract.ConfigApply, command, call.Cancel);
         if (!result.Accepted) throw new SetupException(result.Because);

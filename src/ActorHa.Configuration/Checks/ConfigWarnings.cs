@@ -3,18 +3,41 @@ using ActorHa.Hocon;
 namespace ActorHa.Configuration;
 
 /// <summary>
-/// Collects the problems of a configuration that can be parsed. A fault could destroy a disk or prevent a failover: the file cannot be
-/// applied, but a configuration already in force stays valid. A warning may be intended, and is only printed.
+/// Collects the problems of a configuration that can be parsed. A fault could destroy a disk, prevent a failover or leak a secret: the
+/// file cannot be applied, but a configuration already in force stays valid. A warning may be intended, and is only printed.
 /// </summary>
 public sealed class ConfigWarnings
 {
     private readonly List<HoconError> _faults = [], _warnings = [];
+    private readonly List<(HoconError Fault, string Value)> _secrets = [];
 
     /// <summary>The problems that prevent applying the file, in file order.</summary>
-    public IReadOnlyList<HoconError> Faults => InOrder(_faults);
+    public IReadOnlyList<HoconError> Faults => InOrder([.. _faults, .. Secrets]);
+
+    /// <summary>Those faults that are secrets. Their messages do not repeat them.</summary>
+    public IReadOnlyList<HoconError> Secrets => InOrder(_secrets.Select(secret => secret.Fault).Distinct());
 
     /// <summary>The problems that may be intended, in file order.</summary>
     public IReadOnlyList<HoconError> Warnings => InOrder(_warnings);
+
+    /// <summary>
+    /// The faults of a change to a configuration. A secret that is in force is none: the journal has it already, and a refusal would keep
+    /// guests from being added and members from being replaced.
+    /// </summary>
+    /// <param name="inForce">The text that is changed; null = none.</param>
+    public IReadOnlyList<HoconError> FaultsOfChange(string? inForce)
+    {
+        if (_secrets.Count == 0 || inForce is null) return Faults;
+        var known = ClusterConfigReader.Parse(inForce).Doubts._secrets.Select(secret => (secret.Fault.Key, secret.Value)).ToHashSet();
+        var added = _secrets.Where(secret => !known.Contains((secret.Fault.Key, secret.Value))).Select(secret => secret.Fault);
+        return InOrder([.. _faults, .. added.Distinct()]);
+    }
+
+    internal void Secret(Origin at, string key, WrittenSecret secret, string instead)
+    {
+        const string why = "every member keeps this configuration, and actorha config show prints it";
+        _secrets.Add((new(at, key, $"a secret ({secret.Name})", instead, why), secret.Value));
+    }
 
     internal void Fault(Origin at, string key, string found, string expected, string why = "") =>
         Add(_faults, new(at, key, found, expected, why));
@@ -32,6 +55,6 @@ public sealed class ConfigWarnings
         if (to.Count < HoconLimits.Errors && !to.Contains(doubt)) to.Add(doubt);
     }
 
-    private static HoconError[] InOrder(List<HoconError> doubts) =>
+    private static HoconError[] InOrder(IEnumerable<HoconError> doubts) =>
         [.. doubts.OrderBy(d => d.Origin.File, StringComparer.Ordinal).ThenBy(d => d.Origin.Line).ThenBy(d => d.Origin.Column)];
 }

@@ -75,6 +75,7 @@ public static class ClusterConfigReader
         var config = ReadCluster(reader, new(document), doubts);
         DuplicateKeyCheck.Look(document, doubts);
         DnsDependencyCheck.LookAtDevices(document.Root, doubts);
+        WrittenSecretCheck.Look(document.Root, doubts);
         var errors = reader.Finish();
         PlaceholderCheck.Look(document.Root, "", errors, doubts);
         if (errors.Count > 0) return new(null, errors, "") { Doubts = doubts };

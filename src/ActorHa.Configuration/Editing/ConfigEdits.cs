@@ -60,10 +60,14 @@ public static class ConfigEdits
         SetList(text, ["ignored"], [.. entries.Distinct().Order(StringComparer.Ordinal)]);
 
     /// <summary>The first reason for which a text would be refused; null if there is none.</summary>
-    public static string? WhyInvalid(string text) =>
-        ClusterConfigReader.Parse(text) is var read && read.Errors.Concat(read.Doubts.Faults).FirstOrDefault() is { } error
-            ? $"{error.Key}: found {error.Found}, expected {error.Expected}"
-            : null;
+    /// <param name="text">The new text.</param>
+    /// <param name="inForce">The text that it replaces.</param>
+    public static string? WhyInvalid(string text, string? inForce = null)
+    {
+        var read = ClusterConfigReader.Parse(text);
+        var error = read.Errors.Concat(read.Doubts.FaultsOfChange(inForce)).FirstOrDefault();
+        return error is null ? null : $"{error.Key}: found {error.Found}, expected {error.Expected}";
+    }
 
     private static string Set(string text, string[] path, string? value) => value is null
         ? HoconEditor.Remove(ConfigVersionHeader.Without(text), [["cluster", .. path]])

@@ -17,7 +17,7 @@ internal static partial class FenceAgentReader
     /// <summary>The device's options, flat: the agent's own begin with <c>option.</c>.</summary>
     public static IEnumerable<(string, string)> Read(Section section)
     {
-        foreach (var key in section.Keys.Where(IsPassword)) FenceDeviceReader.RefusePassword(section, key);
+        foreach (var key in section.Keys.Where(SecretOptions.IsAboutPassword)) FenceDeviceReader.RefusePassword(section, key);
         yield return ("agent", Agent(section));
         var options = section.Child("options");
         foreach (var key in options.Keys)
@@ -46,7 +46,7 @@ internal static partial class FenceAgentReader
 
     private static string? Option(Section options, string key)
     {
-        if (IsPassword(key))
+        if (SecretOptions.IsAboutPassword(key))
         {
             FenceDeviceReader.RefusePassword(options, key);
             return null;
@@ -75,8 +75,6 @@ internal static partial class FenceAgentReader
         }
         return secrets;
     }
-
-    private static bool IsPassword(string key) => key.Contains("passw", StringComparison.OrdinalIgnoreCase);
 
     [GeneratedRegex("^fence_[a-z0-9_-]{1,58}\\z", RegexOptions.CultureInvariant)]
     private static partial Regex AgentName();

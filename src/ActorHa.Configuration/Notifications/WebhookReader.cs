@@ -3,10 +3,11 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Configuration;
 
-/// <summary>Reads a webhook's keys, and warns of secrets among them. An option is left out while it has its default.</summary>
+/// <summary>Reads a webhook's keys, and finds the secrets among them. An option is left out while it has its default.</summary>
 internal static partial class WebhookReader
 {
-    private const string HeaderForm = "a header's name of letters, digits and -, other than Host, Content-Length and Transfer-Encoding";
+    /// <summary>What <see cref="HeaderName"/> accepts, in words.</summary>
+    public const string HeaderForm = "a header's name of letters, digits and -, other than Host, Content-Length and Transfer-Encoding";
 
     /// <summary>Services that refuse or misread the default format.</summary>
     private static readonly Dictionary<string, string> FormatOfHost = new()
@@ -52,7 +53,7 @@ internal static partial class WebhookReader
             doubts.Warn(section.OriginOf("url"), section.PathOf("format"), $"json for {url.Host}", $"format = {needed}");
         // Whoever knows the address of one of these chats can post to it.
         var isCredential = needed is not null || format is "discord" or "mattermost" or "slack" or "teams" or "telegram";
-        if (isCredential || SecretInUrl().IsMatch(url.PathAndQuery)) WarnOfSecret(channel, section, "url", "a URL", doubts);
+        if (isCredential || SecretOptions.IsCredential(url)) NoteSecret(channel, section, "url", url.OriginalString, doubts);
         return url.OriginalString;
     }
 
@@ -65,7 +66,7 @@ internal static partial class WebhookReader
             if (!HeaderName().IsMatch(name)) headers.Refuse(name, headers.KeyOriginOf(name), $"\"{name}\"", HeaderForm);
             else if (!seen.Add(name)) headers.Refuse(name, headers.KeyOriginOf(name), $"{name} a second time", "each header once");
             else if (value is not null) yield return (name, value);
-            if (SecretHeader().IsMatch(name)) WarnOfSecret(channel, headers, name, "a header", doubts);
+            if (value is not null && SecretOptions.IsSecret(name)) NoteSecret(channel, headers, name, value, doubts);
         }
     }
 
@@ -84,23 +85,13 @@ internal static partial class WebhookReader
         }
     }
 
-    private static void WarnOfSecret(string channel, Section section, string key, string what, ConfigWarnings doubts) => doubts.Warn(
+    private static void NoteSecret(string channel, Section section, string key, string value, ConfigWarnings doubts) => doubts.Secret(
         section.OriginOf(key),
         section.PathOf(key),
-        $"{what} that looks like a secret",
-        $"secrets = [{key}] instead, with member.secrets.{WebhookOptions.SecretName(channel, key)}-file on each member",
-        "the cluster section stays in the journal, and actorha config show prints it");
+        new(key, value),
+        $"secrets = [{key}] instead, with member.secrets.{WebhookOptions.SecretName(channel, key)}-file on each member");
 
+    /// <summary>The name of a header that a request may be given.</summary>
     [GeneratedRegex(@"^(?!(host|content-length|transfer-encoding)\z)[a-z][a-z0-9-]{0,63}\z", RegexOptions.IgnoreCase)]
-    private static partial Regex HeaderName();
-
-    [GeneratedRegex("auth|token|key|secret|password|cookie", RegexOptions.IgnoreCase)]
-    private static partial Regex SecretHeader();
-
-    /// <summary>The paths of Slack, Discord and Telegram, a parameter named like a secret, a UUID, or a long run with a digit.</summary>
-    [GeneratedRegex(
-        @"/services/[^/]+/[^/]+/.|/api/webhooks/|/bot\d+:|[?&][\w-]*(token|key|sig|secret|auth|password)[\w-]*="
-        + @"|[0-9a-f]{8}(-[0-9a-f]{4}){3}|(?=[a-z]*\d)[a-z0-9]{20}",
-        RegexOptions.IgnoreCase)]
-    private static partial Regex SecretInUrl();
+    public static partial Regex HeaderName();
 }

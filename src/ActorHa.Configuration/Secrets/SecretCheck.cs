@@ -4,8 +4,8 @@ using ActorHa.Hocon;
 namespace ActorHa.Configuration;
 
 /// <summary>
-/// Checks that members have the secrets for their fence devices and webhooks. A missing secret is an error in a member's own file. In a
-/// site's file it is a warning, because the member's own file may add it.
+/// Checks that members have the secrets for their fence devices, webhooks and probes. A missing secret is an error in a member's own file.
+/// In a site's file it is a warning, because the member's own file may add it.
 /// </summary>
 public static class SecretCheck
 {
@@ -47,29 +47,34 @@ public static class SecretCheck
         HoconDocument file, string key, HoconField part, MemberSettings settings, ClusterConfig config)
     {
         var at = (part.Value as HoconObject)?.Fields.GetValueOrDefault("secrets")?.KeyOrigin ?? part.Value.Origin;
+        // The secret may come from an environment variable that is set only for the agent.
+        return
+            from need in Needs(config, settings.Name)
+            where !settings.Secrets.ContainsKey(need.Secret) && !file.Unset.Contains($"{key}.secrets.{need.Secret}")
+            select new HoconError(
+                at, $"{key}.secrets", $"no {need.Secret}-file", $"{need.Secret}-file = \"{DeviceSecrets.FileOf(need.Secret)}\"",
+                $"without it {settings.Name} cannot {need.Purpose}");
+    }
+
+    private static IEnumerable<(string Secret, string Purpose)> Needs(ClusterConfig config, MemberName member)
+    {
         // No host switches itself off.
-        var targets = config.Hosts.Where(h => h.Key != settings.Name && config.MayFence(settings.Name));
+        var targets = config.Hosts.Where(h => h.Key != member && config.MayFence(member));
         var plugs = targets.SelectMany(h => h.Value.Fencing).SelectMany(l => l.Plugs);
-        foreach (var device in plugs.Select(p => p.Device).Distinct().Order(StringComparer.Ordinal))
-        {
-            foreach (var secret in DeviceSecrets.Of(device, config.Devices[device]))
-            {
-                // The secret may come from an environment variable that is set only for the agent.
-                if (settings.Secrets.ContainsKey(secret) || file.Unset.Contains($"{key}.secrets.{secret}")) continue;
-                yield return new(
-                    at, $"{key}.secrets", $"no {secret}-file", $"{secret}-file = \"{DeviceSecrets.FileOf(secret)}\"",
-                    $"without it {settings.Name} cannot fence through {device}");
-            }
-        }
-        foreach (var (channel, notify) in config.Notify)
-        {
-            foreach (var secret in WebhookOptions.Secrets(notify).Select(option => WebhookOptions.SecretName(channel, option)))
-            {
-                if (settings.Secrets.ContainsKey(secret) || file.Unset.Contains($"{key}.secrets.{secret}")) continue;
-                yield return new(
-                    at, $"{key}.secrets", $"no {secret}-file", $"{secret}-file = \"{DeviceSecrets.FileOf(secret)}\"",
-                    $"without it {settings.Name} cannot send notifications to {channel}");
-            }
-        }
+        var ofDevices =
+            from device in plugs.Select(p => p.Device).Distinct().Order(StringComparer.Ordinal)
+            from secret in DeviceSecrets.Of(device, config.Devices[device])
+            select (secret, $"fence through {device}");
+        var ofChannels =
+            from channel in config.Notify
+            from option in WebhookOptions.Secrets(channel.Value)
+            select (WebhookOptions.SecretName(channel.Key, option), $"send notifications to {channel.Key}");
+        var ofProbes =
+            from vm in config.Vms
+            where vm.Value.Health is not null
+            from probe in vm.Value.Health!.Probes
+            from option in ProbeSecrets.Of(probe.Value)
+            select (ProbeSecrets.NameOf(vm.Key, probe.Key, option), $"probe {vm.Key}");
+        return [.. ofDevices, .. ofChannels, .. ofProbes];
     }
 }

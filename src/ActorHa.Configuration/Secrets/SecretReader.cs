@@ -32,7 +32,7 @@ internal sealed class SecretReader(IMemberFiles files, string baseFolder)
             if (!fromFile && !key.EndsWith(Suffix, StringComparison.Ordinal)) continue; // stays unknown
             if (section.SaysNone(key)) continue;
             var name = fromFile ? key[..^"-file".Length] : key;
-            if (!ConfigNames.IsName(name[..^Suffix.Length]))
+            if (!ConfigNames.IsJoinedName(name[..^Suffix.Length]))
                 section.Refuse(key, section.KeyOriginOf(key), $"\"{key}\"", $"<device>{Suffix} or <device>{FileSuffix}");
             var secret = fromFile ? ReadFile(section, key) : ReadVariable(section, key);
             if (secret is null) continue;

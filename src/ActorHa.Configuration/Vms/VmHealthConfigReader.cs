@@ -57,6 +57,7 @@ internal static class VmHealthConfigReader
             var times =
                 $"every {Units.Print(p.Interval)}, timeout {Units.Print(p.Timeout)}, grace {Units.Print(p.Grace)}, {p.Misses} misses";
             yield return ($"health.probes.{name}", $"{ConfigDiff.Word(p.Kind)} {p.Target}".TrimEnd() + $", {times}");
+            if (p.Secrets is { } secrets) yield return ($"health.probes.{name}.secrets", secrets);
         }
     }
 
@@ -80,6 +81,7 @@ internal static class VmHealthConfigReader
             kinds.Add(new(ProbeKind.Tcp, section.Parsed("tcp", "an address with its port, such as \"192.0.2.25:25\"", AsEndpoint) ?? ""));
         if (section.Value("http") is not null)
             kinds.Add(new(ProbeKind.Http, section.Parsed("http", "an http or https URL without a user or a password", AsUrl) ?? ""));
+        else if (section.Texts("secrets").Any(item => item.Text == WebhookOptions.Url)) kinds.Add(new(ProbeKind.Http, ""));
         if (Command(section, "command") is { } command) kinds.Add(new(ProbeKind.Command, command));
         if (Command(section, "exec") is { } inside) kinds.Add(new(ProbeKind.Exec, inside));
         if (kinds is [{ Kind: ProbeKind.GuestAgent }] && isContainer)
@@ -98,8 +100,30 @@ internal static class VmHealthConfigReader
             Timeout = section.Duration("timeout", Second / 10, Second * 30),
             Grace = section.Duration("grace", TimeSpan.Zero, Day),
             Misses = section.Integer("misses", 1, 1000),
+            Secrets = kinds is [var only] ? ReadSecrets(section, only) : null,
         };
     }
+
+    /// <summary>No message repeats an item: it may be the secret itself, written here by mistake.</summary>
+    private static string? ReadSecrets(Section section, ProbeConfig probe)
+    {
+        var items = section.Texts("secrets");
+        foreach (var item in items)
+            if (WhyNoSecret(probe, item.Text) is var (found, expected)) section.Refuse("secrets", item.Origin, found, expected);
+        return items.IsEmpty ? null : string.Join(',', items.Select(item => item.Text).Distinct());
+    }
+
+    private static (string Found, string Expected)? WhyNoSecret(ProbeConfig probe, string name) => probe.Kind switch
+    {
+        ProbeKind.Http when name == WebhookOptions.Url && probe.Target.Length > 0 => ("url, although http is set", "only one of the two"),
+        ProbeKind.Http when !WebhookReader.HeaderName().IsMatch(name) => ("another text", $"url, or {WebhookReader.HeaderForm}"),
+        ProbeKind.Command when !IsVariable(name) => ("another text", "the name of a variable, such as PGPASSWORD"),
+        ProbeKind.Http or ProbeKind.Command => null,
+        _ => ($"a secret for {ConfigDiff.Word(probe.Kind)}", "secrets only for http and command"),
+    };
+
+    private static bool IsVariable(string name) =>
+        name is [var first, ..] && char.IsAsciiLetter(first) && name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_');
 
     private static void WarnIfTooQuick(Section section, ProbeConfig probe, ConfigWarnings doubts)
     {

@@ -39,7 +39,7 @@ public sealed record HealthConfig
 
 /// <summary>One check that a guest answers.</summary>
 /// <param name="Kind">How it asks.</param>
-/// <param name="Target">An address with its port, a URL, or a command as a JSON array; empty for the guest agent.</param>
+/// <param name="Target">An address with its port, a URL, or a command as a JSON array; empty for the guest agent or a secret URL.</param>
 public sealed record ProbeConfig(ProbeKind Kind, string Target)
 {
     /// <summary>Time between two probes.</summary>
@@ -53,6 +53,10 @@ public sealed record ProbeConfig(ProbeKind Kind, string Target)
 
     /// <summary>So many misses in a row mean that the guest has failed.</summary>
     public int Misses { get; init; } = 12;
+
+    /// <summary>What it takes from each member's secrets, separated by commas: its URL, headers or variables. Null = nothing.</summary>
+    [Since("0.9.0")]
+    public string? Secrets { get; init; }
 
     /// <summary>Whether other members than the VM's host can run it.</summary>
     internal bool IsRemote => Kind is not (ProbeKind.GuestAgent or ProbeKind.Exec);

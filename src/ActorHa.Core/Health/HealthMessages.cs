@@ -54,7 +54,11 @@ public closed record HealthEffect;
 /// <param name="Id">Repeated by the answer.</param>
 /// <param name="Vm">The VM.</param>
 /// <param name="Probe">Null = read the VM's disks from this host.</param>
-public sealed record RunProbe(long Id, VmName Vm, ProbeConfig? Probe) : HealthEffect;
+public sealed record RunProbe(long Id, VmName Vm, ProbeConfig? Probe) : HealthEffect
+{
+    /// <summary>The probe's name in the configuration.</summary>
+    public string Name { get; init; } = "";
+}
 
 /// <summary>Resume the guest if it is still paused for an I/O error.</summary>
 public sealed record ResumeGuest(VmName Vm) : HealthEffect;

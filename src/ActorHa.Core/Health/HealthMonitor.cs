@@ -118,7 +118,7 @@ public sealed class HealthMonitor
         {
             probe.Ask(++_lastId, now);
             _open[_lastId] = (guest, probe);
-            runs.Add(new RunProbe(_lastId, guest.Vm, probe.Config));
+            runs.Add(new RunProbe(_lastId, guest.Vm, probe.Config) { Name = probe.Name });
         }
         return runs;
     }

@@ -111,11 +111,7 @@ internal sealed partial class FenceDeviceImport(ImportReport report, ImportedSec
         else report.Changed(at, $"{option} of {device.Name} is a secret, {secrets.Keep(name, value)}; each member needs it as {name}-file");
     }
 
-    private static bool IsSecret(string option)
-    {
-        if (option.Contains("passw", StringComparison.OrdinalIgnoreCase)) return true;
-        return option is "community" or "hexadecimal_kg" or "token" or "api_key" or "apikey" or "secret_key";
-    }
+    private static bool IsSecret(string option) => SecretOptions.IsAboutPassword(option) || SecretOptions.IsSecret(option);
 
     [GeneratedRegex("^fence_[a-z0-9_-]{1,58}\\z")]
     private static partial Regex AgentName();

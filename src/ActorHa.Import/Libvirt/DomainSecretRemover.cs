@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.RegularExpressions;
 using System.Xml;
 using System.Xml.Linq;
+using ActorHa.Configuration;
 
 namespace ActorHa.Import;
 
@@ -91,14 +92,7 @@ internal sealed partial class DomainSecretRemover(ImportFile file, string vm, Im
         report.Changed(element.At(file), $"{vm}: a secret, {secrets.Keep(name, value)}; {then}");
     }
 
-    private static bool HasSecret(string text) => SecretWord().IsMatch(text);
-
-    /// <summary>Matches a literal password, but not a reference to a secret or a switch such as password=on.</summary>
-    [GeneratedRegex(
-        """(^|[^-a-z0-9])(data|pass|passwd|password|passwordhash|password_hash|token|secret|(hashed|plaintext)-password(\.[a-z0-9_-]+)?)"""
-        + """["']?\s*[=:]\s*["']?(?!on\b|off\b)[^,\s"']""",
-        RegexOptions.IgnoreCase)]
-    private static partial Regex SecretWord();
+    private static bool HasSecret(string text) => SecretOptions.In(text).Any();
 
     [GeneratedRegex("[^a-z0-9-]+")]
     private static partial Regex NoFileName();

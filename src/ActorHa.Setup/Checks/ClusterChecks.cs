@@ -1,4 +1,5 @@
 using ActorHa.Core;
+using ActorHa.Hocon;
 using ActorHa.Ports.Api;
 using ActorHa.Setup.Services;
 
@@ -11,6 +12,9 @@ namespace ActorHa.Setup.Checks;
 /// <param name="Now">This machine's clock, when the reports came.</param>
 public sealed record CheckedCluster(StatusDto Status, SiteDto Site, ClusterConfig Config, DateTimeOffset Now)
 {
+    /// <summary>The secrets that are written out in the configuration in force.</summary>
+    public IReadOnlyList<HoconError> Secrets { get; init; } = [];
+
     /// <summary>The members that have answered.</summary>
     public IEnumerable<(string Name, OwnWordDto Report)> Reports =>
         Site.Members.Where(m => m.Word is not null).Select(m => (m.Name, m.Word!));
@@ -38,7 +42,7 @@ public static class ClusterChecks
     private static readonly Func<CheckedCluster, IEnumerable<FindingDto>>[] All =
     [
         LastHost, Alarms, Members, Fencing, GuestChecks.Failover, Hooks, Bridges, Clocks, Certificates, Versions,
-        Notifications, GuestChecks.Unprotected,
+        Notifications, GuestChecks.Unprotected, Secrets,
     ];
 
     /// <summary>All findings but the accepted warnings, the serious ones first.</summary>
@@ -124,7 +128,7 @@ public static class ClusterChecks
                     IsSerious: false,
                     "its fencing has never been drilled",
                     $"on another member: {DrillCommands(host.Name, "")}");
-            if (HardwareRules.SmartPlugLevel(c.Config, new(host.Name)) is not null)
+            if (config.Fencing.SelectMany(level => level.Plugs).Any(plug => SpeaksPlainHttp(c.Config.Devices[plug.Device])))
                 yield return new(
                     "plug",
                     host.Name,
@@ -140,6 +144,8 @@ public static class ClusterChecks
                     $"add a PDU to its fencing, or set cluster.hosts.{host.Name}.watchdog (docs/watchdog.md)");
         }
     }
+
+    private static bool SpeaksPlainHttp(DeviceConfig device) => device.IsSmartPlug() && !device.Options.ContainsKey("https");
 
     /// <summary>Serious where the watchdog is all that the host has. In observe mode it cannot be drilled yet.</summary>
     private static FindingDto? WatchdogFinding(CheckedCluster c, MemberDto host)
@@ -214,6 +220,13 @@ public static class ClusterChecks
             return servesAllHosts ? null : version;
         }
     }
+
+    private static IEnumerable<FindingDto> Secrets(CheckedCluster c) => c.Secrets.Select(secret => new FindingDto(
+        "secret",
+        c.Status.Cluster,
+        IsSerious: false,
+        $"{secret.Key} has {secret.Found}, which every member can read",
+        $"with actorha config edit, use {secret.Expected}\nthen change the secret, because the journal and the backups keep the old one"));
 
     private static IEnumerable<FindingDto> Notifications(CheckedCluster c) =>
         c is { Config.Notify.IsEmpty: true, Status: { Observing: false, ConfigNumber: > 0 } }

@@ -86,6 +86,22 @@ public sealed class ApiServerTests : IDisposable
         Assert.Contains("1048576 bytes", error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_configuration_with_a_secret_is_refused_unless_that_secret_is_in_force()
+    {
+        const string text = """
+            cluster { name = pony, witnesses = [ w ], hosts { a { memory = 1G, fencing = [] }, b { memory = 1G, fencing = [] } }
+              notify.chat { by = webhook, url = "https://chat.example.org/message?token=Tr0ub4dor" } }
+            """;
+        var change = new ApplyConfigCommand($"{text}\ncluster.policies.max-fences = 2", 1, "ann");
+        var body = System.Text.Json.JsonSerializer.Serialize(change, ApiContract.Json);
+        Command Parse(string inForce) =>
+            new CommandParser("pony", () => ClusterState.Empty with { ConfigText = inForce }).Parse(ApiContract.ConfigApply, body);
+
+        Assert.Contains("cluster.notify.chat.url", Assert.Throws<FormatException>(() => Parse("")).Message);
+        Assert.IsType<ApplyConfig>(Parse(text));
+    }
+
     /// <summary>A command from the management cluster is validated like a local one.</summary>
     [Fact]
     public void A_forwarded_command_is_parsed_like_a_local_request()

@@ -21,6 +21,11 @@ public sealed class LineFormatterTests
             Written(LogLevel.Information, "#42 mail runs"));
 
     [Fact]
+    public void The_name_of_a_network_disk_is_logged_without_its_login() => Assert.Contains(
+        "iscsi://ann%***@192.0.2.9/nas/1, rbd:vms/a:key=***:id=admin",
+        Written(LogLevel.Warning, "iscsi://ann%Tr0ub4dor@192.0.2.9/nas/1, rbd:vms/a:key=Tr0ub4dor+/==:id=admin"));
+
+    [Fact]
     public void Logged_text_cannot_move_the_cursor_or_begin_a_line()
     {
         var line = Written(LogLevel.Warning, "mail: \u001b[2J\u0007\u202e\nroot: all is well", new InvalidOperationException("a\u001bb"));

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using ActorHa.Agent.Health;
 using ActorHa.Agent.Tests.Notifications;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Testing;
 
@@ -12,7 +13,10 @@ namespace ActorHa.Agent.Tests.Health;
 public sealed class ProbeTests : IDisposable
 {
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30), Short = TimeSpan.FromSeconds(1);
-    private readonly HealthProbeRunner _probes = new(hypervisor: null);
+    private readonly Dictionary<string, Secret> _secrets = [];
+    private readonly HealthProbeRunner _probes;
+
+    public ProbeTests() => _probes = new(hypervisor: null, _secrets);
 
     public void Dispose() => _probes.Dispose();
 
@@ -67,9 +71,55 @@ public sealed class ProbeTests : IDisposable
         Assert.Equal(ProbeOutcome.Unknown, (await RunAsync(ProbeKind.Command, Command("/nowhere/check"))).Outcome);
     }
 
+    [Fact]
+    public async Task A_request_takes_its_address_and_headers_from_the_members_secrets()
+    {
+        using var server = new WebServer { Answer = _ => (503, "") };
+        _secrets["mail-db-url-password"] = new($"{server.Url}/up?apikey=Tr0ub4dor");
+        _secrets["mail-db-authorization-password"] = new("Bearer Tr0ub4dor");
+
+        var answer = await RunAsync(ProbeKind.Http, "", secrets: "url,Authorization");
+
+        var request = Assert.Single(server.Requests);
+        Assert.Equal(("/up?apikey=Tr0ub4dor", "Bearer Tr0ub4dor"), (request.Target, request.Headers["Authorization"]));
+        Assert.Equal(new(ProbeOutcome.Fails, $"{server.Address} answers with status 503"), answer);
+    }
+
+    [Fact]
+    public async Task A_server_that_is_not_trusted_gets_no_secret_and_has_not_failed()
+    {
+        using var server = new WebServer(tls: true);
+        _secrets["mail-db-x-key-password"] = new("Tr0ub4dor");
+
+        Assert.Equal(ProbeOutcome.Unknown, (await RunAsync(ProbeKind.Http, server.Url, secrets: "X-Key")).Outcome);
+        Assert.Empty(server.Requests);
+    }
+
+    [NeedsFact("sh")]
+    public async Task A_command_gets_its_secrets_as_variables_and_its_message_repeats_neither_them_nor_its_arguments()
+    {
+        _secrets["mail-db-mysql-pwd-password"] = new("Tr0ub4dor");
+        var command = Command("/bin/sh", "-c", "echo $MYSQL_PWD $*; exit 2", "sh", "-H", "192.0.2.25", "-p", "hunter2", "--token=t0ken");
+
+        var answer = await RunAsync(ProbeKind.Command, command, secrets: "MYSQL_PWD");
+
+        Assert.Equal("/bin/sh exited with code 2: *** -H 192.0.2.25 -p *** --token=***", answer.Detail);
+    }
+
+    [Fact]
+    public async Task A_missing_secret_is_the_probers_fault()
+    {
+        var answer = await RunAsync(ProbeKind.Command, Command("/bin/false"), secrets: "PGPASSWORD");
+
+        Assert.Equal(ProbeOutcome.Unknown, answer.Outcome);
+        Assert.Contains("mail-db-pgpassword-password-file", answer.Detail);
+    }
+
     private static string Command(params string[] words) => JsonSerializer.Serialize(words);
 
-    private Task<ProbeAnswer> RunAsync(ProbeKind kind, string target, TimeSpan? timeout = null) => _probes.RunAsync(
-        new RunProbe(1, new("mail"), new(kind, target) { Timeout = timeout ?? Generous }), ClusterState.Empty, CancellationToken.None)
-        .WaitAsync(Generous * 2);
+    private Task<ProbeAnswer> RunAsync(ProbeKind kind, string target, TimeSpan? timeout = null, string? secrets = null)
+    {
+        var run = new RunProbe(1, new("mail"), new(kind, target) { Timeout = timeout ?? Generous, Secrets = secrets }) { Name = "db" };
+        return _probes.RunAsync(run, ClusterState.Empty, CancellationToken.None).WaitAsync(Generous * 2);
+    }
 }

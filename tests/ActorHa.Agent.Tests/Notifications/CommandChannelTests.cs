@@ -34,6 +34,13 @@ public sealed class CommandChannelTests
     }
 
     [Fact]
+    public async Task A_failure_does_not_repeat_the_commands_arguments()
+    {
+        if (OperatingSystem.IsWindows()) return;
+        Assert.Equal("/bin/sh exited with code 1: *** is wrong", await FailureAsync(Shell("echo $0 is wrong >&2; exit 1", "Tr0ub4dor")));
+    }
+
+    [Fact]
     public async Task A_command_that_does_not_end_is_killed()
     {
         if (OperatingSystem.IsWindows()) return;

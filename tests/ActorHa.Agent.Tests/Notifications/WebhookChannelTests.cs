@@ -10,6 +10,17 @@ public sealed class WebhookChannelTests
     private const string SecretPath = "/services/T0/B0/MADE-UP-SECRET?token=hidden%2Btoken";
 
     [Fact]
+    public async Task A_failure_does_not_repeat_a_token_that_is_in_the_configuration()
+    {
+        using var server = new WebServer { Answer = request => (403, $"{request.Target} {request.Headers["X-Team"]}") };
+        var channel = Channel.Parse($"by = webhook, url = \"{server.Url}/in/Tr0ub4dor\", headers.X-Team = hunter2");
+
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => Channel.Sender().SendAsync("ops", channel, Channel.Alarm, default));
+
+        Assert.Equal("the answer was 403 X: *** ***", failure.Message);
+    }
+
+    [Fact]
     public async Task A_webhook_gets_the_released_fields_with_a_length_its_token_and_its_headers()
     {
         using var server = new WebServer(tls: true);

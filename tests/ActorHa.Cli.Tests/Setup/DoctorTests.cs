@@ -33,8 +33,8 @@ public sealed class DoctorTests : IDisposable
           hosts.applejack { memory = 8G, fencing = [ { device = ims, plug = 1 } ] }
           hosts.rainbowdash { memory = 8G, fencing = [ { device = ims, plug = 2 } ] }
           vms.mail { driver = proxmox, definition = 101 }
-          vms.lists { memory = 1G, definition = [ "-drive", "file=/srv/vms/lists.img", "-spice", "password=console-word,port=5901" ] }
-          notify.chat { by = webhook, url = "https://chat.example.org/hooks/hidden-path", headers.X-Auth = header-word } # comment-word
+          vms.lists { memory = 1G, definition = [ "-drive", "file=/srv/vms/lists.img", "-spice", "x509-dir=console-word,port=5901" ] }
+          notify.chat { by = webhook, url = "https://chat.example.org/hooks/hidden-path", headers.X-Team = header-word } # comment-word
         }
         """;
 
@@ -135,6 +135,13 @@ public sealed class DoctorTests : IDisposable
         Assert.Equal("notify", Find(Drilled, Healthy, Config.Replace("notify.chat", "# ")));
         var ipmi = Config.Replace("modular-server, address = 192.0.2.2, user = fencer", "fence-agent, agent = fence_ipmilan");
         Assert.Equal("bmc bmc", Find(Drilled, Healthy, ipmi));
+        var shelly = $$"""
+            {{Config}}
+            cluster.devices.plug { driver = shelly, address = 192.0.2.31, mac = a8032ab12345 }
+            cluster.hosts.applejack.fencing = [ { device = plug, plug = 0 } ]
+            """;
+        Assert.Equal("plug", Find(Drilled, Healthy, shelly));
+        Assert.Equal("", Find(Drilled, Healthy, $"{shelly}\ncluster.devices.plug.https = yes"));
         Assert.Equal("disk-full slow-disk", Find(Drilled with { Alarms = [new("slow-disk", ""), new("disk-full", "")] }, Healthy));
     }
 
@@ -157,7 +164,7 @@ public sealed class DoctorTests : IDisposable
         await using var archive = new TarReader(new GZipStream(File.OpenRead(file), CompressionMode.Decompress));
         var all = "";
         while (await archive.GetNextEntryAsync() is { } entry) all += await new StreamReader(entry.DataStream!).ReadToEndAsync();
-        Assert.All(["lists.img", "port=5901", "member.peers.witness", "fence requested"], kept => Assert.Contains(kept, all));
+        Assert.All(["lists.img", "port=5901", "192.0.2.13:7411", "fence requested"], kept => Assert.Contains(kept, all));
         string[] secrets = [TestMachine.Password, TestMachine.HeartbeatKey, "hidden-path", "console-word", "comment-word", "PRIVATE KEY"];
         Assert.All([.. secrets, "header-word"], secret => Assert.DoesNotContain(secret, all));
     }

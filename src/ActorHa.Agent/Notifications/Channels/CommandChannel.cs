@@ -15,10 +15,12 @@ internal static class CommandChannel
 
     public static async Task RunAsync(string[] words, string input, Notice notice, CancellationToken cancel)
     {
+        var filter = new SecretFilter();
+        filter.HideArguments(words);
         using var program = Start(words, notice);
         try
         {
-            var said = ConfiguredProgramRunner.BeginningAsync(program.StandardError.BaseStream, cancel);
+            var said = ConfiguredProgramRunner.BeginningAsync(program.StandardError.BaseStream, filter, cancel);
             _ = program.StandardOutput.BaseStream.CopyToAsync(Stream.Null, cancel);
             await WriteAsync(program, input, cancel);
             await program.WaitForExitAsync(cancel);

@@ -17,6 +17,9 @@ internal static class WebhookChannel
         var server = isSecret ? "the server" : url.Authority;
         var format = WebhookFormats.Of(channel);
         using var request = Request(url, format.Compose(notice, channel), channel, secrets);
+        // A configuration of an earlier release may have a token in these, and a server may repeat them.
+        secrets.Hide(url.PathAndQuery);
+        foreach (var (_, value) in WebhookOptions.Headers(channel)) secrets.Hide(value);
         var trust = new ServerCertificateValidator(channel);
         // Notifications are rare, so no connection is kept. A redirect would take the secret headers to another server.
         using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false };

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using ActorHa.Configuration;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Fencing.FenceAgent;
@@ -35,7 +36,9 @@ public sealed partial class FenceAgentRunner : IAsyncDisposable
             if (value.Length > 4096) throw new FormatException($"the secret {name} is longer than 4096 characters");
         }
         (Options, _secrets, Program, Time) = (options, secrets, Path.Combine(folder, options.Agent), time ?? BootClock.Instance);
-        Redactor = new(options.Secrets.Select(n => secrets[n]));
+        // A configuration of an earlier release may have a secret among its options.
+        var written = options.Options.Where(option => SecretOptions.IsSecret(option.Key)).Select(option => option.Value);
+        Redactor = new(options.Secrets.Select(n => secrets[n]).Concat(written));
     }
 
     /// <summary>How the agent is run.</summary>

@@ -5,6 +5,14 @@ namespace ActorHa.Drivers.Tests.Fencing.FenceAgent;
 public sealed class FenceAgentOptionsTests
 {
     [Fact]
+    public async Task A_secret_among_the_options_is_removed_from_the_agents_output()
+    {
+        var options = new Dictionary<string, string> { ["agent"] = "fence_eaton_snmp", ["secrets"] = "", ["option.community"] = "c0mm" };
+        await using var runner = new FenceAgentRunner(FenceAgentOptions.Parse(options), new Dictionary<string, string>());
+        Assert.Equal("snmpget -c ***", runner.Redactor.LastLine("snmpget -c c0mm"));
+    }
+
+    [Fact]
     public void All_options_are_read()
     {
         var options = FenceAgentOptions.Parse(new Dictionary<string, string>
