@@ -21,14 +21,13 @@ internal sealed class DashboardContent : IDisposable
     private readonly PageRenderer _renderer = new();
     private readonly IDashboardSource _source;
     private readonly TimeProvider _time;
-    private readonly bool _hasPassword;
     private readonly ExpiringValue<DashboardSnapshot> _picture;
     private readonly ExpiringValue<RenderedOverview> _overview, _withButtons;
     private readonly ExpiringValue<byte[]> _metrics;
 
-    public DashboardContent(IDashboardSource source, TimeProvider time, bool hasPassword)
+    public DashboardContent(IDashboardSource source, TimeProvider time)
     {
-        (_source, _time, _hasPassword) = (source, time, hasPassword);
+        (_source, _time) = (source, time);
         _picture = new(Keep, time, () => _worker.RunAsync(source.Picture));
         (_overview, _withButtons) = (Overview(mayAct: false), Overview(mayAct: true));
         _metrics = new(Keep, time, () => OfPictureAsync(ClusterMetrics.Export));
@@ -114,7 +113,6 @@ internal sealed class DashboardContent : IDisposable
     private Dictionary<string, object?> Frame(DashboardSnapshot picture, bool mayAct = false) => new()
     {
         [nameof(ClusterPage.Picture)] = picture,
-        [nameof(ClusterPage.HasPassword)] = _hasPassword || mayAct,
         [nameof(ClusterPage.MayAct)] = mayAct,
     };
 }

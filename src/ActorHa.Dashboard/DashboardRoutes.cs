@@ -1,4 +1,3 @@
-using System.Net;
 using ActorHa.Core;
 using ActorHa.Dashboard.Access;
 using ActorHa.Dashboard.Pages;
@@ -50,9 +49,8 @@ internal sealed partial class DashboardRoutes(
     private async Task RouteAsync(HttpContext context)
     {
         var (request, path) = (context.Request, context.Request.Path.Value ?? "/");
-        var isForm = access.CanSignIn && (request.Method, path) is ("POST", "/login" or "/logout" or "/act");
-        if (!access.HasPassword && !IsThisMachine(request.Host.Host)) await SendAsync(context, 421, "Without a password, use localhost.");
-        else if (!isForm && request.Method is not ("GET" or "HEAD")) await SendAsync(context, 405, "This page is read-only.");
+        var isForm = (request.Method, path) is ("POST", "/login" or "/logout" or "/act");
+        if (!isForm && request.Method is not ("GET" or "HEAD")) await SendAsync(context, 405, "This page is read-only.");
         else if (isForm && access.IsFromElsewhere(request)) await SendAsync(context, 403, "Forms of other sites are refused.");
         else if (isForm && path == "/login") await access.SignInAsync(context);
         else if (isForm && path == "/logout") await access.SignOutAsync(context);
@@ -60,11 +58,6 @@ internal sealed partial class DashboardRoutes(
         else if (path == "/health") await HealthAsync(context);
         else if (await access.AdmitAsync(context, path) is { } user) await ShowAsync(context, path, user);
     }
-
-    /// <summary>
-    /// Another site's script could otherwise read the dashboard, through a name of its own that it points at this machine.
-    /// </summary>
-    private static bool IsThisMachine(string host) => host == "localhost" || IPAddress.TryParse(host, out _);
 
     private async Task ShowAsync(HttpContext context, string path, DashboardUser user)
     {

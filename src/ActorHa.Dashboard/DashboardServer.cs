@@ -39,7 +39,7 @@ public sealed class DashboardServer : IAsyncDisposable
     public DashboardServer(DashboardSettings settings, string folder, IDashboardSource source, TimeProvider time, ILogger log)
     {
         _files = new DashboardFiles(settings);
-        _content = new DashboardContent(source, time, settings.PasswordFile is not null);
+        _content = new DashboardContent(source, time);
         var gate = new PasswordGate(() => _files.Password, () => source.Users, _passwords, time, log);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         var access = new AccessRoutes(_content, gate, new Sessions(builder.Services, folder, gate, time), settings.Url);

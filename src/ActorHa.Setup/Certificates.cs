@@ -17,13 +17,14 @@ public sealed record KeyPair(string Certificate, string Key)
 /// <summary>Creates the cluster's CA and its members' certificates.</summary>
 public static class Certificates
 {
-    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1", ClientAuthentication = "1.3.6.1.5.5.7.3.2";
+    internal const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
+    private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
     private const string Unit = "2.5.4.11", HostsOnly = "key on hosts only", Host = "host", Witness = "witness";
-    private static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(30 * 365);
+    internal static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(30 * 365);
     private static readonly TimeSpan MemberLifetime = TimeSpan.FromDays(2 * 365);
 
     /// <summary>A member whose clock is a little behind must accept a new certificate.</summary>
-    private static readonly TimeSpan Backdating = TimeSpan.FromDays(1);
+    internal static readonly TimeSpan Backdating = TimeSpan.FromDays(1);
 
     /// <summary>A new CA. Its name says whether only hosts get its key, and differs from that of the CA before it.</summary>
     public static KeyPair NewAuthority(string cluster, DateTimeOffset now, bool isHostsOnly = false)
@@ -114,7 +115,7 @@ public static class Certificates
     private static string? UnitOf(X509Certificate2 certificate) => certificate.SubjectName.EnumerateRelativeDistinguishedNames()
         .FirstOrDefault(part => !part.HasMultipleElements && part.GetSingleElementType().Value == Unit)?.GetSingleElementValue();
 
-    private static string Sign(CertificateRequest request, X509Certificate2 signer, DateTimeOffset from, DateTimeOffset now)
+    internal static string Sign(CertificateRequest request, X509Certificate2 signer, DateTimeOffset from, DateTimeOffset now)
     {
         using var ecdsa = signer.GetECDsaPrivateKey();
         using var rsa = signer.GetRSAPrivateKey();

@@ -108,15 +108,12 @@ public sealed class AccessTests
         Assert.Equal(HttpStatusCode.Unauthorized, (await client.PostAsync("/login", form)).StatusCode);
     }
 
-    [Theory]
-    [InlineData("localhost:7443", HttpStatusCode.OK)]
-    [InlineData("[::1]", HttpStatusCode.OK)]
-    [InlineData("other.example.org", HttpStatusCode.MisdirectedRequest)]
-    public async Task Without_a_password_the_dashboard_answers_only_to_this_machines_names(string host, HttpStatusCode expected)
+    [Fact]
+    public async Task Plain_HTTP_on_the_loopback_needs_the_password_too()
     {
         await using var server = await TestServer.StartAsync();
-        using var client = server.Client(host);
-        Assert.Equal(expected, await StatusAsync(client));
+        using var otherUser = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = server.Url };
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(otherUser));
     }
 
     [Fact]

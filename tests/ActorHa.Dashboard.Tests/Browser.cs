@@ -5,20 +5,22 @@ using Microsoft.Playwright;
 namespace ActorHa.Dashboard.Tests;
 
 /// <summary>The system's Chromium, driven by Playwright. Also linked into the site tests.</summary>
-internal sealed class Browser(IPlaywright playwright, IBrowser chromium) : IAsyncDisposable
+internal sealed class Browser(IPlaywright playwright, IBrowser chromium, string? password) : IAsyncDisposable
 {
     public const int Desktop = 1200, Phone = 375;
 
     /// <summary>Errors of scripts, violations of the content security policy, and requests to other machines.</summary>
     public ConcurrentQueue<string> Faults { get; } = [];
 
-    public static async Task<Browser> StartAsync()
+    /// <param name="password">The shared password with which each new page signs in; null = pages do not.</param>
+    public static async Task<Browser> StartAsync(string? password = null)
     {
         var folders = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator);
         var program = folders.Select(folder => Path.Combine(folder, "chromium")).First(File.Exists);
         Assertions.SetDefaultExpectTimeout(180_000);
         var playwright = await Playwright.CreateAsync();
-        return new(playwright, await playwright.Chromium.LaunchAsync(new() { ExecutablePath = program, Args = ["--disable-quic"] }));
+        var chromium = await playwright.Chromium.LaunchAsync(new() { ExecutablePath = program, Args = ["--disable-quic"] });
+        return new(playwright, chromium, password);
     }
 
     public async Task<IPage> OpenAsync(Uri url, int width = Desktop, ColorScheme scheme = ColorScheme.Light)
@@ -33,6 +35,12 @@ internal sealed class Browser(IPlaywright playwright, IBrowser chromium) : IAsyn
         page.PageError += (_, error) => Faults.Enqueue(error);
         page.Console += (_, message) => Note(message.Text.Contains("Content Security Policy", StringComparison.Ordinal), message.Text);
         page.Request += (_, request) => Note(new Uri(request.Url).Host != url.Host, request.Url);
+        if (password is not null)
+        {
+            var form = page.APIRequest.CreateFormData().Set("password", password);
+            await page.APIRequest.PostAsync($"{new Uri(url, "/login")}", new() { Form = form, MaxRedirects = 0 });
+        }
+
         await page.GotoAsync(url.ToString());
         return page;
 

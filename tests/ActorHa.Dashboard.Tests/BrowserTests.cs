@@ -13,7 +13,7 @@ public sealed class BrowserTests
         const string markup = "\"'><img src=x id=injected><script>x()</script>";
         await using var server = await TestServer.StartAsync();
         (server.Shown, server.History) = (Pictures.Troubled(text: markup), Pictures.History(markup));
-        await using var browser = await Browser.StartAsync();
+        await using var browser = await Browser.StartAsync(TestServer.Password);
         var name = Uri.EscapeDataString(markup);
         foreach (var path in new[] { "/", $"/history?vm={name}", $"/guest?vm=vm000{name}", "/alarms/vm-waits" })
         {
@@ -57,7 +57,7 @@ public sealed class BrowserTests
     {
         await using var server = await TestServer.StartAsync();
         var picture = server.Shown = Pictures.Healthy(200);
-        await using var browser = await Browser.StartAsync();
+        await using var browser = await Browser.StartAsync(TestServer.Password);
         var page = await browser.OpenAsync(server.Url, Browser.Phone, ColorScheme.Dark);
         await Expect(page.Locator("[data-vm]")).ToHaveCountAsync(200);
 
@@ -81,7 +81,7 @@ public sealed class BrowserTests
     public async Task A_page_is_stale_while_its_agent_is_gone_or_hangs_and_links_to_the_others()
     {
         await using var server = await TestServer.StartAsync();
-        await using var browser = await Browser.StartAsync();
+        await using var browser = await Browser.StartAsync(TestServer.Password);
         var page = await browser.OpenAsync(server.Url);
         var stale = page.GetByText("This page is out of date");
         await Expect(stale).ToBeHiddenAsync();

@@ -34,7 +34,7 @@ public sealed class ManualTests
     public async Task On_a_phone_the_runbook_of_a_lost_majority_leads_to_the_last_host()
     {
         await using var server = await TestServer.StartAsync();
-        await using var browser = await Browser.StartAsync();
+        await using var browser = await Browser.StartAsync(TestServer.Password);
         var page = await browser.OpenAsync(new(server.Url, "/alarms/not-quorate"), Browser.Phone);
 
         await page.Locator("a[href$='the-last-host']").First.ClickAsync();

@@ -16,9 +16,13 @@ internal sealed class TestServer : TimeProvider, IDashboardSource, IAsyncDisposa
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorha-dashboard-");
     private readonly KeyPair _authority = Certificates.NewAuthority("office", DateTimeOffset.UtcNow);
-    private DashboardSettings _settings = new(new(IPAddress.Loopback, 0));
+    private DashboardSettings _settings;
+    private string _trusted;
+    private CookieContainer? _session;
     private DashboardServer? _server;
     private long _ahead;
+
+    private TestServer() => (_settings, _trusted) = (new(new(IPAddress.Loopback, 0), PasswordFile), _authority.Certificate);
 
     public DashboardSnapshot Shown { get; set; } = Pictures.Healthy();
 
@@ -40,15 +44,17 @@ internal sealed class TestServer : TimeProvider, IDashboardSource, IAsyncDisposa
 
     public string PasswordFile => Path.Combine(_folder.FullName, "password");
 
-    public static async Task<TestServer> StartAsync(bool isSecure = false)
+    /// <param name="isSecure">With TLS, and with clients that have not signed in. Otherwise they share a viewer's session.</param>
+    /// <param name="own">The certificate of a secure one; null = one of this class.</param>
+    public static async Task<TestServer> StartAsync(bool isSecure = false, DashboardCertificate? own = null)
     {
         var server = new TestServer();
+        server.SetPassword(Password);
+        if (own is not null) server._trusted = File.ReadAllText(own.AuthorityFile);
         if (isSecure)
-        {
-            server.SetPassword(Password);
-            server._settings = server._settings with { PasswordFile = server.PasswordFile, Tls = server.NewCertificate("first") };
-        }
+            server._settings = server._settings with { Tls = own is null ? server.NewCertificate("first") : (own.PairFile, own.PairFile) };
         await server.ListenAsync();
+        if (!isSecure) await server.SignInAsync();
         return server;
     }
 
@@ -77,15 +83,15 @@ internal sealed class TestServer : TimeProvider, IDashboardSource, IAsyncDisposa
         return files;
     }
 
-    /// <summary>A client with cookies of its own, which trusts only this server's CA.</summary>
+    /// <summary>A client that trusts only this server's CA.</summary>
     public HttpClient Client(string? host = null)
     {
-        var handler = new SocketsHttpHandler { UseProxy = false };
+        var handler = new SocketsHttpHandler { UseProxy = false, CookieContainer = _session ?? new() };
         handler.SslOptions.CertificateChainPolicy = new()
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
             RevocationMode = X509RevocationMode.NoCheck,
-            CustomTrustStore = { X509Certificate2.CreateFromPem(_authority.Certificate) },
+            CustomTrustStore = { X509Certificate2.CreateFromPem(_trusted) },
         };
         return new(handler) { BaseAddress = Url, DefaultRequestHeaders = { Host = host } };
     }
@@ -120,5 +126,14 @@ internal sealed class TestServer : TimeProvider, IDashboardSource, IAsyncDisposa
     {
         await StopAsync();
         _folder.Delete(recursive: true);
+    }
+
+    /// <summary>It does not follow the redirect, because the server would keep that page while the test sets its picture.</summary>
+    private async Task SignInAsync()
+    {
+        _session = new();
+        var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, CookieContainer = _session };
+        using var client = new HttpClient(handler);
+        (await client.PostAsync(new Uri(Url, "/login"), new FormUrlEncodedContent([new("password", Password)]))).Dispose();
     }
 }

@@ -14,7 +14,6 @@ internal sealed class SecretCommands(CommandContext call, SetupMachine machine)
     {
         Host();
         machine.Print("The CA and the heartbeat key are replaced on all members. Each etcd restarts twice; the VMs keep running.");
-        machine.Print("Browsers and Prometheus that trust the old CA need the new one afterwards.");
         if (!machine.Files.IsHostsOnly) machine.Print("From then on the configuration and the members are changed only on hosts.");
         if (!yes && !call.Terminal.Confirm("Replace them?")) return ExitCodes.Bad;
         await RotateWithoutAsync(null);

@@ -5,16 +5,17 @@ namespace ActorHa.Configuration;
 
 /// <summary><c>member.dashboard</c>: the dashboard, <c>/metrics</c> and <c>/health</c>.</summary>
 /// <param name="Listen">Where it listens.</param>
-public sealed record DashboardSettings(IPEndPoint Listen)
+/// <param name="PasswordFile">The file with the password's hash.</param>
+public sealed record DashboardSettings(IPEndPoint Listen, string PasswordFile)
 {
     /// <summary>The port that <c>actorha init</c> gives it.</summary>
     public const int UsualPort = 7443;
 
-    /// <summary>The file with the password's hash; null = no password, which only a loopback address allows.</summary>
-    public string? PasswordFile { get; init; }
-
-    /// <summary>The dashboard's certificate and key; null = plain HTTP, which only a loopback address allows.</summary>
+    /// <summary>The dashboard's certificate and key; null = none is configured.</summary>
     public (string Certificate, string Key)? Tls { get; init; }
+
+    /// <summary>Whether the member has to make a certificate: only a loopback address allows plain HTTP.</summary>
+    public bool NeedsOwnCertificate => Tls is null && !IPAddress.IsLoopback(Listen.Address);
 
     /// <summary>Where browsers on other machines find it; null = nowhere.</summary>
     public Uri? Url { get; init; }
@@ -22,10 +23,10 @@ public sealed record DashboardSettings(IPEndPoint Listen)
     /// <summary>
     /// Reads the section; null if there is no dashboard. Its files are read later: a fault there must not stop the agent.
     /// </summary>
-    internal static DashboardSettings? Read(Section section, SecretReader paths, TlsFiles? member, IPAddress own, Func<IPEndPoint> listen)
+    internal static DashboardSettings? Read(Section section, SecretReader paths, IPAddress own, Func<IPEndPoint> listen)
     {
         string? PathOf(string key) => section.Value(key) is null ? null : paths.PathOf(section, key);
-        var (password, certificate, key) = (PathOf("password-file"), PathOf("certificate-file"), PathOf("key-file"));
+        var (password, certificate, key) = (PathOf("password-file") ?? "", PathOf("certificate-file"), PathOf("key-file"));
         var url = section.Value("url") is null
             ? null
             : section.Parsed("url", "an address such as \"https://pve1.example.org:7443\"", AsUrl);
@@ -35,14 +36,10 @@ public sealed record DashboardSettings(IPEndPoint Listen)
             section.Violate(
                 key is null ? "certificate-file" : "key-file", "only this one", "certificate-file and key-file", "TLS needs both");
         (string, string)? tls = certificate is not null && key is not null ? (certificate, key) : null;
-        if (IPAddress.IsLoopback(at.Address) || section.IsBad("listen")) return new(at) { PasswordFile = password, Tls = tls, Url = url };
+        if (IPAddress.IsLoopback(at.Address) || section.IsBad("listen")) return new(at, password) { Tls = tls, Url = url };
 
-        const string why = "other machines can reach this address";
-        if (member is not null) tls ??= (member.CertificateFile, member.KeyFile);
-        if (tls is null) section.Violate("listen", $"{at} without a certificate", "certificate-file and key-file", why);
-        if (password is null) section.Violate("listen", $"{at} without a password", "password-file (see actorha dashboard password)", why);
         var isAny = at.Address.Equals(IPAddress.Any) || at.Address.Equals(IPAddress.IPv6Any);
-        return new(at) { PasswordFile = password, Tls = tls, Url = url ?? new($"https://{(isAny ? new IPEndPoint(own, at.Port) : at)}") };
+        return new(at, password) { Tls = tls, Url = url ?? new($"https://{(isAny ? new IPEndPoint(own, at.Port) : at)}") };
     }
 
     private static Uri? AsUrl(string text) =>

@@ -92,7 +92,7 @@ public static class MemberSettingsReader
         {
             SecretFiles = secrets.Paths,
             Copy = HistoryDatabaseSettingsReader.Read(member.Child("copy"), passwords),
-            Dashboard = DashboardSettings.Read(dashboard, secrets, etcd.Tls, heartbeat.Listen.Address, () => EndPoint(dashboard, "listen")),
+            Dashboard = DashboardSettings.Read(dashboard, secrets, heartbeat.Listen.Address, () => EndPoint(dashboard, "listen")),
             UpdateCommand = VmHealthConfigReader.CommandWords(member, "update-command"),
             SysfsDir = secrets.PathOf(member, "sysfs-dir") ?? "",
             Libvirt = new(ReadLibvirt(member.Child("libvirt"))),

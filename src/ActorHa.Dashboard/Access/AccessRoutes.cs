@@ -13,10 +13,6 @@ namespace ActorHa.Dashboard.Access;
 /// <param name="url">Where browsers find the dashboard, which may be a reverse proxy.</param>
 internal sealed class AccessRoutes(DashboardContent content, PasswordGate gate, Sessions sessions, Uri? url)
 {
-    public bool HasPassword => gate.HasPassword;
-
-    public bool CanSignIn => gate.HasPassword || gate.HasUsers;
-
     /// <summary>Whether a browser says that another site has caused this request. Another port of this host gets its cookies too.</summary>
     public bool IsFromElsewhere(HttpRequest request)
     {
@@ -29,7 +25,6 @@ internal sealed class AccessRoutes(DashboardContent content, PasswordGate gate, 
     public async Task<DashboardUser?> AdmitAsync(HttpContext context, string path)
     {
         if (sessions.UserOf(context.User) is { } signedIn) return signedIn;
-        if (!gate.HasPassword) return gate.Find("");
         if (SecretOf(context.Request) is { } secret)
         {
             var user = (path == "/metrics" ? gate.OfToken(secret) : null) ?? await gate.CheckAsync("", secret, From(context));

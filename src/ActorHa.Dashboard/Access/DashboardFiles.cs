@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -20,19 +21,17 @@ internal sealed class DashboardFiles
         Reload();
     }
 
-    /// <summary>Null only where no password is configured.</summary>
-    public PasswordHash? Password { get; private set; }
+    public PasswordHash Password { get; private set; }
 
     public SslStreamCertificateContext? Certificate { get; private set; }
 
     /// <exception cref="IOException">A file cannot be used; what it had before stays.</exception>
+    [MemberNotNull(nameof(Password))]
     public void Reload()
     {
-        if (_settings.PasswordFile is { } file)
-        {
-            Password = (File.Exists(file) ? PasswordHash.Parse(Read(file)) : null)
-                ?? throw new IOException($"{file} holds no password hash: run actorha dashboard password --output {file}");
-        }
+        var file = _settings.PasswordFile;
+        Password = (File.Exists(file) ? PasswordHash.Parse(Read(file)) : null)
+            ?? throw new IOException($"{file} holds no password hash: run actorha dashboard password --output {file}");
 
         if (_settings.Tls is not { } tls) return;
         (string Certificates, string Key) pem = (Read(tls.Certificate), Read(tls.Key));

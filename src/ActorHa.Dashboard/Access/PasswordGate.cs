@@ -12,14 +12,12 @@ internal sealed class TooManyAttemptsException() : Exception("Too many wrong pas
 
 /// <summary>Knows the users, and checks their passwords. This member's shared password is that of a viewer without a name.</summary>
 internal sealed partial class PasswordGate(
-    Func<PasswordHash?> shared, Func<IReadOnlyList<DashboardUser>> users, ThrottledWorker worker, TimeProvider time, ILogger log)
+    Func<PasswordHash> shared, Func<IReadOnlyList<DashboardUser>> users, ThrottledWorker worker, TimeProvider time, ILogger log)
 {
     private readonly SignInLimiter _limiter = new(time);
 
     /// <summary>A digest of the password that was last right, so that not each scrape of Prometheus costs a slow hash.</summary>
     private volatile byte[] _right = [];
-
-    public bool HasPassword => shared() is not null;
 
     public bool HasUsers => users().Any(user => user.Role >= DashboardRole.Viewer);
 

@@ -9,10 +9,6 @@ public abstract class ClusterPage : ComponentBase
     [Parameter]
     public required DashboardSnapshot Picture { get; set; }
 
-    /// <summary>Whether the visitor can sign out.</summary>
-    [Parameter]
-    public bool HasPassword { get; set; }
-
     /// <summary>Whether the visitor gets buttons.</summary>
     [Parameter]
     public bool MayAct { get; set; }

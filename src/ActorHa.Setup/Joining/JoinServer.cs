@@ -140,7 +140,7 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
     /// <summary>A new member serves the dashboard to other machines only if this one does.</summary>
     private string? DashboardPassword()
     {
-        if (settings.Dashboard is not { PasswordFile: { } file } dashboard || IPAddress.IsLoopback(dashboard.Listen.Address)) return null;
+        if (settings.Dashboard is not { PasswordFile: var file } dashboard || IPAddress.IsLoopback(dashboard.Listen.Address)) return null;
         return File.Exists(file) ? PasswordHash.Parse(File.ReadAllText(file))?.ToString() : null;
     }
 }

@@ -132,7 +132,7 @@ public sealed class StoredMemberFilesTests
         var key = Certificates.KeyOf(Assert.Single(machine.Files.Authorities));
 
         Assert.Equal((true, true, signs), (keys.AreRequired, keys.Trusts(key), keys.CanSign(key)));
-        Assert.True(PasswordHash.Parse(File.ReadAllText(SettingsOf(machine).Dashboard!.PasswordFile!).Trim())!.Matches(DashboardPassword));
+        Assert.True(PasswordHash.Parse(File.ReadAllText(SettingsOf(machine).Dashboard!.PasswordFile).Trim())!.Matches(DashboardPassword));
     }
 
     [Fact]

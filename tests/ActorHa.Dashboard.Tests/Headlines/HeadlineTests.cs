@@ -143,7 +143,7 @@ public sealed class HeadlineTests(ITestOutputHelper output)
         using var site = state.Begin();
         await using var server = await TestServer.StartAsync();
         server.Shown = site.Views.Picture();
-        await using var browser = await Browser.StartAsync();
+        await using var browser = await Browser.StartAsync(TestServer.Password);
         foreach (var width in (int[])[Browser.Desktop, Browser.Phone])
         {
             var page = await browser.OpenAsync(server.Url, width);

@@ -8,6 +8,7 @@ using ActorHa.Agent.Quorum;
 using ActorHa.Cli;
 using ActorHa.Core;
 using ActorHa.Core.Wire;
+using ActorHa.Hooks;
 using ActorHa.Ports.Api;
 using ActorHa.Setup.Checks;
 using ActorHa.World;
@@ -56,6 +57,9 @@ internal sealed class SimulatedViews : TimeProvider, IDisposable
     /// <summary>The alarms that no rule raises.</summary>
     public List<AlarmDto> OwnAlarms { get; } = [];
 
+    /// <summary>The machine on which the commands run.</summary>
+    public LocalMachine Host { get; set; } = new("/nowhere", (program, _) => $"there is no {program}");
+
     public Dictionary<string, string> ProxmoxQuorum { get; } = [];
 
     public IReadOnlyList<Notice> Notified => [.. _outbox.Queued.Select(queued => queued.Notice)];
@@ -77,6 +81,13 @@ internal sealed class SimulatedViews : TimeProvider, IDisposable
         var now = new DecisionSnapshot(Agent.State, Agent.Head, Agent.Newest, Agent.View, Agent.Refusals, Agent.ReadOnly);
         _readModel.Publish(now with { IsSuperseded = Agent.IsSuperseded }, Agent.HasRead);
         _notifications.Turn();
+    }
+
+    /// <summary>Shows an event that the simulated site cannot cause as the newest entry.</summary>
+    public void AddToHistory(Event e)
+    {
+        var newest = _readModel.NewestEntries()[^1];
+        _readModel.Keep(newest with { Index = newest.Index + 1, Events = [e] }, newest.When);
     }
 
     public DashboardSnapshot Picture()
@@ -102,7 +113,15 @@ internal sealed class SimulatedViews : TimeProvider, IDisposable
         await server.StartAsync();
 
         using var output = new StringWriter { NewLine = "\n" };
-        var terminal = new Terminal { Out = output, Error = output, In = new StringReader("n\n"), InputIsTerminal = true, Width = 1000 };
+        var terminal = new Terminal
+        {
+            Out = output,
+            Error = output,
+            In = new StringReader("n\n"),
+            InputIsTerminal = true,
+            Width = 1000,
+            Host = Host,
+        };
         var code = await new CommandLine(terminal).RunAsync([.. words, "--socket", socket, "--timeout", "5m"], CancellationToken.None);
         return (code, $"{output}");
     }

@@ -45,7 +45,8 @@ public static class Bench
         {
             var running = await RunningSite.UpAsync(site, paths, Progress);
             if (options.Timers is { } timers) await running.ConfigureAsync($"cluster.timers {{ {timers} }}\n");
-            await using var viewers = new DashboardViewers(SiteDescription.Parse(await File.ReadAllTextAsync(paths.Site), paths.Site));
+            var built = SiteDescription.Parse(await File.ReadAllTextAsync(paths.Site), paths.Site);
+            await using var viewers = new DashboardViewers(built, paths);
             if (options.Viewers > 0) await viewers.StartAsync(options.Viewers);
             using var probes = new ProbeLoad(site);
             if (options.Probes > ProbeLoad.Own) await probes.StartAsync(running, options.Probes);

@@ -9,7 +9,7 @@ namespace ActorHa.Lab.Benches;
 /// Load on the dashboards of the members that survive a bench's faults: open pages that behave as the dashboard's script does, as many
 /// clients that stall, and a scraper. The pages and stalled clients are all at rainbowdash, which has to fence and to start the VMs.
 /// </summary>
-public sealed class DashboardViewers(SiteDescription site) : IAsyncDisposable
+public sealed class DashboardViewers(SiteDescription site, LabPaths paths) : IAsyncDisposable
 {
     private const string Survivor = "rainbowdash";
 
@@ -108,12 +108,12 @@ public sealed class DashboardViewers(SiteDescription site) : IAsyncDisposable
 
     private SslClientAuthenticationOptions Tls(string member) => new()
     {
-        TargetHost = "127.0.0.1",
+        TargetHost = site.Member(member).Address,
         CertificateChainPolicy = new()
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
             RevocationMode = X509RevocationMode.NoCheck,
-            CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile(SiteFiles.Own(site.Etcd.Tls!.Ca, site.Member(member))) },
+            CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile($"{paths.Disk(member)}/actorha/dashboard-ca.crt") },
         },
     };
 

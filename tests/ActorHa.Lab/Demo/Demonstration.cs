@@ -45,6 +45,7 @@ public sealed class Demonstration(LabPaths paths, string driver, TextWriter outp
         Process.Start("bash", ["-c", detached, "bash", .. LabBuilder.OwnProgram(), "dashboards", "--dir", paths.Dir]).Dispose();
         Title("The dashboard");
         foreach (var member in dashboards.Ports.Keys) output.WriteLine($"  {member,-12} {dashboards.UrlOf(member)}");
+        output.WriteLine($"  The password is {LabDashboards.Password}.");
     }
 
     private async Task<bool> ShowAsync(SiteDescription description)

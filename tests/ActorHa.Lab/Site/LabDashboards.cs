@@ -8,11 +8,10 @@ namespace ActorHa.Lab;
 /// Every member serves the dashboard, and <see cref="DashboardForwarder"/> brings it to a port of this machine's loopback.
 /// </summary>
 /// <param name="Ports">That port, by the members' names.</param>
-/// <param name="IsSecure">As <c>actorha init</c> sets it up: on the member's address, with TLS and a password. False: on its
-/// loopback.</param>
+/// <param name="IsSecure">As <c>actorha init</c> sets it up: on the member's address, with TLS. False: on its loopback.</param>
 public sealed record LabDashboards(IReadOnlyDictionary<string, int> Ports, bool IsSecure)
 {
-    /// <summary>The password of a secure one.</summary>
+    /// <summary>The shared password.</summary>
     public const string Password = "lab-dashboard";
 
     /// <summary>With ports that are free now.</summary>
@@ -35,5 +34,5 @@ public sealed record LabDashboards(IReadOnlyDictionary<string, int> Ports, bool 
     /// <summary>Its lines in the member's file.</summary>
     public string Conf(MemberDescription member) =>
         $"\n  dashboard {{ listen = \"{ListenOf(member)}\", url = \"{UrlOf(member.Name)}\" }}"
-        + (IsSecure ? "\n  dashboard.password-file = \"dashboard.password\"" : "");
+        + "\n  dashboard.password-file = \"dashboard.password\"";
 }

@@ -78,7 +78,7 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
         if (site.Driver == "libvirt" && member.Slot is not null) new LibvirtFiles(paths).Write(member);
         WriteSecret(Path.Combine(etc, "heartbeat.key"), File.ReadAllText(paths.HeartbeatKey));
         WriteSecret(Path.Combine(etc, "ims.password"), site.Chassis.Password + "\n");
-        if (site.Dashboards is { IsSecure: true })
+        if (site.Dashboards is not null)
             WriteSecret(Path.Combine(etc, "dashboard.password"), $"{Configuration.PasswordHash.Of(LabDashboards.Password)}\n");
     }
 

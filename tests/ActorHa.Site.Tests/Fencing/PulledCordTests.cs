@@ -45,7 +45,7 @@ public sealed class PulledCordTests(BmcOnlySite site, ITestOutputHelper output) 
     public async Task The_status_the_dashboard_and_the_notification_begin_with_the_same_sentences()
     {
         using var forwarder = new DashboardForwarder(Site.Description);
-        await using var browser = await Browser.StartAsync();
+        await using var browser = await Browser.StartAsync(LabDashboards.Password);
         var phone = await browser.OpenAsync(Site.Description.Dashboards!.UrlOf(Survivor), Browser.Phone);
         foreach (var member in (string[])[Survivor, "witness"]) await Lab.CutAsync(member, "chassis");
         await Lab.PowerOffAsync("applejack");

@@ -160,12 +160,14 @@ public sealed partial class SetupTests(ITestOutputHelper output) : IAsyncLifetim
         static bool IsStartOfWitness(string text) => Fact.Parse(0, text) is { Name: "AgentStarted", Host: "witness" };
     }
 
-    /// <summary>As Prometheus would fetch them from another machine, trusting the cluster's CA.</summary>
-    private Task<string> MetricsOfWitnessAsync(string password)
+    /// <summary>As Prometheus would fetch them from another machine, trusting the CA of that dashboard.</summary>
+    private async Task<string> MetricsOfWitnessAsync(string password)
     {
+        var authority = await _console.ShellAsync("witness", "cat /var/lib/actorha/dashboard-ca.crt || true");
+        await _console.ShellAsync("applejack", $"echo '{authority}' >/run/witness-ca.crt");
         var request = $"GET /metrics HTTP/1.0\\r\\nAuthorization: Basic $(printf any:{password} | base64)\\r\\n\\r\\n";
-        const string server = "-CAfile /etc/actorha/tls/ca.crt -verify_return_error -verify_ip 192.168.41.13 -connect 192.168.41.13:7443";
-        return _console.ShellAsync("applejack", $"printf \"{request}\" | openssl s_client -quiet {server} || true");
+        const string server = "-CAfile /run/witness-ca.crt -verify_return_error -verify_ip 192.168.41.13 -connect 192.168.41.13:7443";
+        return await _console.ShellAsync("applejack", $"printf \"{request}\" | openssl s_client -quiet {server} || true");
     }
 
     private static string DashboardPassword(string said) => said.Split("password is ")[1].Split('.')[0];

@@ -65,6 +65,7 @@ public sealed class ManyGuestsTests(ManyGuestsSite site, ITestOutputHelper outpu
         }
         using var forwarder = new DashboardForwarder(Site.Description);
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        client.DefaultRequestHeaders.Authorization = new("Bearer", LabDashboards.Password);
         times["the first page"] = await MedianAsync(() => client.GetStringAsync(Site.Description.Dashboards!.UrlOf("witness")));
         foreach (var (what, time) in times) Say($"{count} guests, {what}: {time.TotalMilliseconds:0} ms");
     }

@@ -1,3 +1,4 @@
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 using VmState = ActorHa.Ports.Api.VmState;
@@ -37,8 +38,8 @@ internal static class PageText
         _ => StatusTone.Bad,
     };
 
-    /// <summary>Removes characters that reorder or hide text.</summary>
-    public static string Plain(string? text) => PlainText.Of(text);
+    /// <summary>Removes characters that reorder or hide text, and the logins of disks.</summary>
+    public static string Plain(string? text) => SecretOptions.WithoutDiskLogins(PlainText.Of(text));
 
     public static string Count(int count, string what) => $"{count} {what}{(count == 1 ? "" : "s")}";
 
