@@ -1,4 +1,5 @@
 using ActorHa.Agent.Quorum;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 
@@ -13,7 +14,8 @@ public static class RefusalAlarms
         foreach (var refusal in now.Refusals)
         {
             if (refusal.Kind is not { } kind || IsOfPlannedWork(now, refusal, readModel)) continue;
-            yield return kind.Raise(refusal.Because + WhyNotOff(now.State, refusal, readModel) + TimeLeft(now, refusal), refusal.Subject);
+            var because = SecretOptions.WithoutDiskLogins(refusal.Because);
+            yield return kind.Raise(because + WhyNotOff(now.State, refusal, readModel) + TimeLeft(now, refusal), refusal.Subject);
         }
     }
 

@@ -3,6 +3,7 @@ using ActorHa.Agent.Composition;
 using ActorHa.Agent.History;
 using ActorHa.Agent.Heartbeats;
 using ActorHa.Agent.Quorum;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports;
 using ActorHa.Ports.Api;
@@ -73,7 +74,7 @@ public sealed class StatusBuilder(
         var isStarting = IsStarting;
         if (readModel.Now is not { } now) return Unread() with { Starting = isStarting };
         var (s, v) = (now.State, now.View);
-        var waits = now.Refusals.Where(r => !r.Alarm).Select(r => new RefusalDto(r.Subject, r.Because));
+        var waits = now.Refusals.Where(r => !r.Alarm).Select(r => new RefusalDto(r.Subject, SecretOptions.WithoutDiskLogins(r.Because)));
         var vms = new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.All.Select(WithPause);
         var exclusion = Exclusion.Of(now, WhyExcluded(), IsRevoked());
         var reached = Reached();

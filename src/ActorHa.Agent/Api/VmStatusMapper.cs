@@ -1,5 +1,6 @@
 using ActorHa.Agent.Forecasting;
 using ActorHa.Agent.Quorum;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Hocon;
 using ActorHa.Ports.Api;
@@ -114,7 +115,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         VmStateDto.Waiting when s.IsStopped => ClusterStop.Reason,
         VmStateDto.Waiting when s.HasStray(name) => $"waits for {vm.Stray!.Host}: a process without permission may still run there",
         VmStateDto.Waiting when Searches.WhyWait(s, name) is { } searched => searched,
-        VmStateDto.Waiting => vm.Waiting ?? WhyUnplaced(name),
+        VmStateDto.Waiting => SecretOptions.WithoutDiskLogins(vm.Waiting ?? WhyUnplaced(name)),
         VmStateDto.Stopped when vm.Epoch == Epoch.None => "ActorHa has not started it yet",
         VmStateDto.Stopped => vm.SavedOn is { } host ? $"hibernated on {host}" : "stopped by an operator",
         VmStateDto.Failed => $"failed {vm.Failures} times",

@@ -1,3 +1,4 @@
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 
@@ -50,7 +51,7 @@ public static class ForecastMapper
         var vms = forecast.Vms.Select(vm => Of(vm) with
         {
             Seconds = times.TryGetValue(vm.Vm, out var time) ? Math.Round(time.TotalSeconds, 1) : null,
-            Reason = Reason(forecast, vm),
+            Reason = SecretOptions.WithoutDiskLogins(Reason(forecast, vm)),
         });
         return new(forecast.Host.Value, forecast.Obstacle, times.Count > 0 ? Caveat(s, forecast) : null, [.. vms])
         {

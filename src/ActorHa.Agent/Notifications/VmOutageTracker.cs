@@ -1,3 +1,4 @@
+using ActorHa.Configuration;
 using ActorHa.Core;
 
 namespace ActorHa.Agent.Notifications;
@@ -100,7 +101,8 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
     private string WhyDown(ClusterState state, VmName vm)
     {
         if (IsSilent(state, vm)) return $"{vm} runs on {state.Vm(vm).Owner!.Host}, but does not answer";
-        return $"{vm} does not run" + (state.Vm(vm).Waiting is { } why ? $" ({PlainText.Short(why, 100)})" : "");
+        var reason = state.Vm(vm).Waiting is { } why ? $" ({PlainText.Short(SecretOptions.WithoutDiskLogins(why), 100)})" : "";
+        return $"{vm} does not run{reason}";
     }
 
     private static string Names(IReadOnlyList<VmName> vms)
@@ -144,7 +146,8 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
         var killed = up.Concat(down).Where(Killed.Contains).Take(MaxListed);
         results.AddRange(killed.Select(vm => $"{vm} did not shut down within its stop-grace, and was killed"));
         var unexplained = stuck.Where(guest => state.Vm(guest.Vm).Waiting is null);
-        results.AddRange(unexplained.Select(guest => PlainText.Short(guest.Because)).Distinct().Take(MaxListed));
+        var reasons = unexplained.Select(guest => PlainText.Short(SecretOptions.WithoutDiskLogins(guest.Because)));
+        results.AddRange(reasons.Distinct().Take(MaxListed));
         return string.Join("; ", results.Concat(details.Where(d => d.Length > 0).Select(d => PlainText.Short(d))));
     }
 

@@ -39,6 +39,18 @@ public sealed class SharedAnswerTests
     }
 
     [Fact]
+    public void The_status_names_a_disk_without_its_login()
+    {
+        Run(Mail, memory: 100);
+        var reason = "waits for its disk iscsi://ann%hunter2@192.0.2.9/iqn/1";
+        Record(new VmStarting(Mail, _state.Vm(Mail).Epoch, Boot, _view.Run), new VmWaiting(Mail, reason));
+        var now = new DecisionSnapshot(_state, new(1, _state.Index, ""), 0, _view, [new("mail", reason, AlarmKind.VmWaits)], null);
+
+        Assert.Contains("iscsi://ann%***@", Assert.Single(Status().Vms).Reason);
+        Assert.Contains("iscsi://ann%***@", Assert.Single(RefusalAlarms.Of(now, _readModel)).Because);
+    }
+
+    [Fact]
     public void The_status_the_list_the_forecast_and_doctor_give_one_reason_and_one_fix()
     {
         Run(Mail, memory: 2000);
