@@ -41,7 +41,7 @@ internal static class OnlyCopy
         if (s.IsOwned(vm) && !owned) return !RunsAtItsOwner(state, search);
 
         var isUncommitted = IsConfiguredElsewhere(v, vm) && v.SinceLearned(Math.Max(state.Since, search.Index)) > DescribedWithin;
-        if (isUncommitted && seen.Activity.IsInert != false) return false;
+        if (isUncommitted && (seen.Activity.CameByMigration || state.Operation is { IsMigration: true })) return false;
         // Of several copies, one is kept: that on its last host, or else on the first by name.
         var self = v.Self;
         return self == state.LastHost || Searches.CopyHosts(s, vm).All(other => other != state.LastHost && other.CompareTo(self) >= 0);

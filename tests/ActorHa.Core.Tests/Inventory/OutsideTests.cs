@@ -62,11 +62,12 @@ public sealed class OutsideTests
     }
 
     [Fact]
-    public void A_migration_whose_target_is_a_member_is_no_departure()
+    public void Only_a_migration_that_ActorHa_leads_is_known_to_end_on_its_target()
     {
         var toB = new VmMigration(B, I(1)) { IsCommittedByHypervisor = true, Phase = MigrationPhase.Sending };
         var began = new VmOperationBegan(Mail, A, I(1), new(OperationKind.Migration, "ann", "")) { Migration = toB };
-        Assert.Null(MigratedAway(began).State.Vm(Mail).Outside);
+        Assert.NotNull(MigratedAway(began).State.Vm(Mail).Outside);
+        Assert.Null(MigratedAway(began with { Migration = toB with { IsOurs = true } }).State.Vm(Mail).Outside);
     }
 
     [Fact]

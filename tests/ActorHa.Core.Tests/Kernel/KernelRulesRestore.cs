@@ -173,7 +173,8 @@ public sealed partial class KernelRules
         c.Sees(Mail, condition, 1).Decides().ThenSays("applejack does not know yet whether mail runs here", alarm: true).ThenRecordsNo<HostReported>();
         c.Sees(Mail, VmCondition.Running, 9).Decides().ThenRecords<HostReported>(r => r.Running.Single() is { Vm: var vm, Epoch: var e } && vm == Mail && e == E(9));
         // A copy by hand is known with the same entry, and is none that it owns.
-        c.Sees(Mail, VmCondition.Running).Decides().ThenRecords<HostReported>(r => r.Running.IsEmpty).ThenRecords<VmStrayFound>(t => t.Vm == Mail);
+        c.Sees(Mail, VmCondition.Running).Decides().ThenRecords<HostReported>(r => r.Running.IsEmpty)
+            .ThenRecords<VmSearchBegan>(search => search.Vm == Mail && search.Hosts.IsEmpty);
     }
 
     /// <summary>The later of two reports took a VM away from where it runs.</summary>

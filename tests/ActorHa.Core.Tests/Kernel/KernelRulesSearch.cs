@@ -109,14 +109,14 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_20_a_copy_is_killed_beside_the_running_vm_and_where_it_cannot_be_managed()
+    public void Rule_20_a_copy_is_killed_beside_the_running_vm_and_holds_a_start_back_if_it_is_alone()
     {
         var second = SiteOf("libvirt").And(SearchForMail).As(B).Sees(Mail, VmCondition.Running);
         second.Decides().ThenRecordsNo<VmStrayFound>();
         second.And(Finds(A)).Decides().ThenRecords<VmStrayFound>();
         var plain = Vanished("qemu").As(B).Sees(Mail, VmCondition.Running);
-        Assert.Contains(plain.Settle(), e => e is VmStrayFound);
-        plain.As(A).Decides().ThenNothing("mail is not started yet");
+        Assert.DoesNotContain(plain.Settle(), e => e is VmStrayFound or VmAdopted);
+        Assert.DoesNotContain(plain.As(A).Settle(), e => e is VmStarting);
     }
 
     [Fact]
@@ -131,7 +131,8 @@ public sealed partial class KernelRules
     public void Rule_20_a_copy_whose_migration_was_never_committed_is_not_adopted()
     {
         var c = Vanished("proxmox").And(Finds(B, 7), new VmReleased(Mail, E(1), false), new VmDescribed(Mail, 0, A))
-            .As(B).Sees(Mail, VmCondition.Running).Sees(new VmDescription(Mail, 0, A, ""));
+            .As(B).Sees(Mail, VmCondition.Running).Sees(new VmDescription(Mail, 0, A, ""))
+            .Sees(Mail, seen => seen with { Activity = new() { CameByMigration = true } });
         c.Decides().ThenRecordsNo<VmAdopted>().ThenRecordsNo<VmStrayFound>();
         c.Later(16).Decides().ThenRecords<VmStrayFound>();
         c.Sees(new VmDescription(Mail, 0, B, "")).Decides().ThenRecords<VmAdopted>();

@@ -51,9 +51,8 @@ public sealed class AdoptionTests
         c.As(A, run: 2).Sees(Wiki, VmCondition.Running);
         Assert.DoesNotContain(c.Settle(), e => e is VmStrayFound or VmStarting or VmStopping);
         // Another process in its place is the only copy, and is adopted in turn.
-        c.Sees(v => v with { Vms = v.Vms.SetItem(Wiki, v.Vms[Wiki] with { Pid = 8 }) })
-            .Decides()
-            .ThenRecords<VmAdopted>(s => s.Vm == Wiki);
+        c.Sees(Wiki, seen => seen with { Pid = 8, SearchedSince = long.MaxValue });
+        Assert.Contains(c.Settle(), e => e is VmAdopted { Pid: 8 });
     }
 
     /// <summary>It carries no epoch, as before: by its number it is known to be the one that was taken over.</summary>
@@ -205,8 +204,8 @@ public sealed class AdoptionTests
     }
 
     [Fact]
-    public void A_qemu_vm_that_was_started_outside_the_cluster_is_stopped_as_before() =>
-        Configured("qemu").As(A).Sees(Wiki, VmCondition.Running).Decides().ThenRecords<VmStrayFound>(s => s.Vm == Wiki);
+    public void A_qemu_vm_that_was_started_outside_the_cluster_is_searched_for() =>
+        Configured("qemu").As(A).Sees(Wiki, VmCondition.Running).Decides().ThenRecords<VmSearchBegan>(s => s.Vm == Wiki);
 
     [Fact]
     public void Memory_that_a_file_leaves_out_comes_from_the_hypervisor_and_is_one_number_for_all()

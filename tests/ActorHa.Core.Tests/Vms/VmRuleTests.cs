@@ -117,7 +117,7 @@ public sealed class VmRuleTests
     public void A_process_of_an_older_epoch_confirms_nothing()
     {
         var c = Assigned().AndMine(new VmStarting(Mail, E(5), I(1), RunOf(B)));
-        c.Sees(Mail, VmCondition.Running, 4).Decides().ThenRecordsNo<VmActive>().ThenRecords<VmStrayFound>();
+        c.Sees(Mail, VmCondition.Running, 4).Decides().ThenRecordsNo<VmActive>().ThenRecords<VmSearchBegan>();
         c.Sees(Mail, VmCondition.Running, 5).Decides().ThenRecords<VmActive>();
     }
 
