@@ -194,8 +194,10 @@ public sealed class HostWatcherActor(
         var processes = scan.Vms.ToLookup(process => process.Vm);
         foreach (var vm in _supervisors.Keys)
         {
-            var process = processes[vm].FirstOrDefault();
             var activity = scan.Activities.GetValueOrDefault(vm, VmActivity.None);
+
+            // A supervisor follows one process. A second copy has no permission, even if it was started with the first one's epoch.
+            var process = activity.SecondCopy is { } copy ? new FoundVm(vm, Epoch: null, copy) : processes[vm].FirstOrDefault();
             var isNothingFound = process is null && activity == VmActivity.None;
             if (isNothingFound && _stopped.ContainsKey(vm)) continue;
             SupervisorOf(vm)?.Tell(new VmScanned(process?.Pid, process?.Epoch, scan.Asked) { Activity = activity });

@@ -111,6 +111,9 @@ public sealed record VmActivity
     /// <summary>Its process has no guest that may run: it has not received all of it, or has sent it away. Null = not known.</summary>
     public bool? IsInert { get; init; } = false;
 
+    /// <summary>The newest of its processes if this host runs the guest more than once; otherwise null.</summary>
+    public int? SecondCopy { get; init; }
+
     /// <summary>It has no process, and this task is known to have ended the last one, perhaps while no agent was running.</summary>
     public HypervisorTask? EndedBy { get; init; }
 

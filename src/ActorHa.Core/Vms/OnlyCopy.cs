@@ -26,6 +26,7 @@ internal static class OnlyCopy
     {
         var (vm, state, seen, _) = found;
         if (found.Config is not { HasOtherStarters: true } config || seen.Activity.IsInert != false) return false;
+        if (seen.IsSecondCopy) return false;
         if (s.IsOwned(vm) && state.Stop is not null) return false;
         if (state.Outside is not null && !OutsideRules.IsTheOneThatLeft(s, found)) return false;
 

@@ -30,6 +30,7 @@ internal sealed class HostScanner(HostBackends backends, VmProcessMonitor proces
         // Leave out unmanaged guests: each check costs a file or a call, and no rule needs their activity.
         var running = found.Where(vm => vm.Epoch is not null || managed.ContainsKey(vm.Vm))
             .Select(vm => processes.ByPid.GetValueOrDefault(vm.Pid)).OfType<WatchedVm>().ToList();
+        var copies = SecondCopies.Among(running.Select(vm => vm.Process));
         var inert = await Task.WhenAll(running.Select(IsInertAsync));
         foreach (var (vm, isInert) in running.Zip(inert))
             activities[vm.Process.Vm] = activities.GetValueOrDefault(vm.Process.Vm, VmActivity.None) with
@@ -37,6 +38,7 @@ internal sealed class HostScanner(HostBackends backends, VmProcessMonitor proces
                 CameByMigration = vm.Process.CameByMigration,
                 CopiedPercent = migrations.Progress.TryGetValue(vm.Process.Vm, out var percent) ? percent : null,
                 IsInert = isInert,
+                SecondCopy = copies.TryGetValue(vm.Process.Vm, out var copy) ? copy : null,
                 EndedBy = null,
                 WasMigrated = false,
             };

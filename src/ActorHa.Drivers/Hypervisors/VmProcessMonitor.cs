@@ -42,7 +42,8 @@ internal sealed class VmProcessMonitor : IVmProcessMonitor, IDisposable
         _kernel = kernel;
         _storage = storage;
         _closed = closed;
-        _table = new ProcessTable(kernel.Read, options.Qemu.RuntimeDirectory, backends.All);
+        var ownership = new ProcessOwnership(kernel.Read, options.Qemu.RuntimeDirectory, backends);
+        _table = new ProcessTable(kernel.Read, options.Qemu.RuntimeDirectory, backends.All, ownership);
         _runtimes = [_table, .. backends.All.Select(one => one.Runtime).OfType<IGuestRuntime>()];
         _search = new(() => Adopt(each => each.Scan()), () => Adopt(each => each.ScanLikely(IsWatched)), kernel.SearchTimeout);
     }

@@ -100,6 +100,23 @@ public sealed class HostWatcherActorTests
         Assert.True((await supervisor.NextAsync<VmEnded>()).MayHaveMoved);
     }
 
+    [Fact]
+    public async Task A_supervisor_hears_of_a_second_copy_before_the_permitted_process_and_without_its_epoch()
+    {
+        await using var hypervisor = new Stuck();
+        using var stage = new ActorTestBed(new FakeTimeProvider());
+        var (quorum, supervisor) = (stage.CreateTestProbe("quorum"), stage.CreateTestProbe("supervisor"));
+        var watcher = stage.Start(Props.Create(() => new HostWatcherActor(OpenGate.For(hypervisor), quorum, new ListLogger())), "host");
+        watcher.Tell(new SubscribeVmSupervisor(Mail, supervisor));
+        await Searched(hypervisor, 1);
+
+        watcher.Tell(new VmScanCompleted([new(Mail, new Epoch(3), 77), new(Mail, new Epoch(3), 78)], default)
+        {
+            Activities = new Dictionary<VmName, VmActivity> { [Mail] = new() { SecondCopy = 78 } },
+        });
+        Assert.True(await supervisor.NextAsync<VmScanned>() is { Pid: 78, Epoch: null });
+    }
+
     private static async Task Searched(Stuck hypervisor, int times) =>
         await Eventually.True(() => hypervisor.Searches == times, $"search {times}");
 

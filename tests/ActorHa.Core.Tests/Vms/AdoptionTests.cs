@@ -56,6 +56,16 @@ public sealed class AdoptionTests
             .ThenRecords<VmAdopted>(s => s.Vm == Wiki);
     }
 
+    [Fact]
+    public void A_second_copy_beside_the_guest_is_a_stray_and_not_its_only_copy()
+    {
+        var c = Configured().As(A).Sees(Wiki, VmCondition.Running);
+        c.Settle();
+        c.Sees(Wiki, seen => seen with { Pid = 8, Activity = seen.Activity with { SecondCopy = 8 } })
+            .Decides()
+            .ThenRecords<VmStrayFound>(stray => stray.Pid == 8);
+    }
+
     /// <summary>It carries no epoch, as before: by its number it is known to be the one that was taken over.</summary>
     [Fact]
     public void An_adopted_vm_keeps_running_when_the_journal_is_restored()

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Proxmox;
 using ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 using ActorHa.Drivers.Tests.Backends;
@@ -31,7 +32,7 @@ public sealed class ContainerTests
         var (ct, first) = Add(cluster);
         var pid = await StartAsync(cluster, first, ct);
         await first.DisposeAsync();
-        Bench.Kill(int.Parse(ProxmoxProcessIdentifier.Stat(pid)![1]));
+        Bench.Kill(int.Parse(ProcessTable.Stat(pid)![1]));
         await Bench.UntilAsync(() => cluster.Call(A, "pct", "status", ct.Id).Said == "status: stopped");
 
         var agent = cluster.Agent(A, [ct]);

@@ -42,6 +42,9 @@ public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Ord
     /// <summary>A reboot has ended its process, and the hypervisor may still start the next. A container's reboot asks no hook.</summary>
     internal bool IsRebooting => IsGone && EndedBy?.Kind == OperationKind.Reboot && Activity.IsBusy;
 
+    /// <summary>An older process runs the same guest on this host, so this one is not its only copy.</summary>
+    internal bool IsSecondCopy => Activity.SecondCopy == Pid;
+
     /// <summary>See <see cref="VmStopped.WasKilled"/>.</summary>
     public bool WasKilled { get; init; }
 

@@ -13,6 +13,9 @@ internal interface IGuestInventory
     /// <summary>Finds, watches and kills the guests. Null if they are QEMU processes, which <see cref="Claim"/> recognises.</summary>
     IGuestRuntime? Runtime => null;
 
+    /// <summary>The user ID under which the hypervisor runs its guests; null if that is root's. The call must not block.</summary>
+    uint? Account => null;
+
     /// <summary>
     /// Receives the managed VMs of this driver with their definitions, after every change. A VM that is no longer listed was removed by an
     /// operator, and may still be running.

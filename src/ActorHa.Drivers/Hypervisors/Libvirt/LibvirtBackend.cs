@@ -47,6 +47,9 @@ internal sealed class LibvirtBackend : IHypervisorBackend
     /// <inheritdoc/>
     public IMigrationBackend Migration => _libvirt.Migration;
 
+    /// <summary>At each of its starts, the daemon gives this folder to the user that <c>qemu.conf</c> names.</summary>
+    public uint? Account => RootSquashFileAccess.UserOf(_libvirt.Options.SaveDirectory);
+
     /// <inheritdoc/>
     public void Begin(IVmProcessMonitor processes)
     {

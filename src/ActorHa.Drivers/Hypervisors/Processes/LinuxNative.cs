@@ -82,6 +82,9 @@ internal static class LinuxNative
     [DllImport("libc", EntryPoint = "write", SetLastError = true)]
     internal static extern nint Write(int fd, byte[] buffer, nint count);
 
+    [DllImport("libc", EntryPoint = "geteuid")]
+    internal static extern uint EffectiveUser();
+
     [DllImport("libc", EntryPoint = "sync")]
     internal static extern void Sync();
 

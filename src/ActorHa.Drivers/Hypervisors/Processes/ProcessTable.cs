@@ -10,7 +10,9 @@ namespace ActorHa.Drivers.Hypervisors.Processes;
 /// <param name="read">Reads a small file; null where it is not there.</param>
 /// <param name="runtimeDirectory">Where the VMs that we execute ourselves have their pid files.</param>
 /// <param name="backends">The backends that may claim a process. An unclaimed process belongs to no driver.</param>
-internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDirectory, IReadOnlyList<IGuestInventory> backends)
+/// <param name="ownership">Tells guests from other users' processes; null = every QEMU is the VM that it names.</param>
+internal sealed class ProcessTable(
+    Func<string, byte[]?> read, string runtimeDirectory, IReadOnlyList<IGuestInventory> backends, ProcessOwnership? ownership = null)
     : IGuestRuntime
 {
     private const int NoEntry = 2, NoProcess = 3, NoAccess = 13;
@@ -89,7 +91,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         for (var tries = 0; read($"/proc/{pid}/cmdline") is { } arguments; tries++)
         {
             if (arguments.Length > 0) return Parse(pid, arguments);
-            if (LookWithoutArguments(pid, out var isBeingExecuted) is { } vm) return HostProcesses.IsInContainer(pid) ? null : vm;
+            if (LookWithoutArguments(pid, out var isBeingExecuted) is { } vm) return IsOthers(vm) ? null : vm;
             if (!isBeingExecuted) break;
             if (tries == 1000) throw new IOException($"process {pid} is being executed and shows no arguments");
             // An exec takes microseconds, and the kernel has no event for its end. Sleeping is fine on the scan's own thread.
@@ -99,6 +101,8 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         _qemus.TryRemove(pid, out _);
         return null;
     }
+
+    private bool IsOthers(VmProcess process) => HostProcesses.IsInContainer(process.Pid) || ownership?.IsRunByHypervisor(process) == false;
 
     /// <summary>
     /// Examines a process that shows no arguments. There are four cases:
@@ -174,7 +178,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
             return null;
         }
 
-        var claimed = qemu.Claimed = qemu.Named is { } named ? Claim(named, qemu.Words) : null;
+        var claimed = qemu.Claimed = qemu.Named is { } named ? Claim(qemu, named) : null;
         _qemus[pid] = qemu;
         return claimed is { IsUnmanaged: false } ? claimed : null;
     }
@@ -184,12 +188,24 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         QemuProcessArguments.Read(pid, arguments) is { } process
             && Claim(process, arguments) is { IsUnmanaged: false } claimed ? claimed : null;
 
+    /// <summary>No backend sees another user's process, because a backend remembers the names and numbers that it claims.</summary>
+    private VmProcess Claim(QemuProcess qemu, VmProcess named) =>
+        ownership?.IsGuest(qemu, named) == false ? named with { IsUnmanaged = true } : Claim(named, qemu.Words);
+
     private VmProcess Claim(VmProcess process, IReadOnlyList<string> arguments)
     {
         foreach (var one in backends)
             if (one.Claim(process, arguments) is { } claimed)
                 return one.IsOtherGuest(claimed) ? claimed with { IsUnmanaged = true } : claimed;
         return process;
+    }
+
+    /// <summary>The fields of <c>/proc/PID/stat</c> after the process's name: state, parent, group, session and so on.</summary>
+    internal static string[]? Stat(int pid)
+    {
+        if (ReadFile($"/proc/{pid}/stat") is not { Length: > 0 } line) return null;
+        var stat = Encoding.UTF8.GetString(line);
+        return stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
     }
 
     /// <summary>Reads a file of <c>/proc</c>; null where it is not there.</summary>

@@ -12,6 +12,7 @@ internal sealed class QemuProcess
     private readonly byte[] _line;
     private readonly Lazy<DiskSet> _disks;
     private volatile VmProcess? _claimed;
+    private volatile bool _isGuest;
 
     private QemuProcess(int pid, byte[] line)
     {
@@ -38,6 +39,13 @@ internal sealed class QemuProcess
     {
         get => _claimed;
         set => _claimed = value;
+    }
+
+    /// <summary>Whether <see cref="ProcessOwnership"/> has found that the process can be a guest's.</summary>
+    internal bool IsGuest
+    {
+        get => _isGuest;
+        set => _isGuest = value;
     }
 
     /// <summary>The disks that its arguments let it write and do not declare shared.</summary>

@@ -14,7 +14,7 @@ internal static class RootSquashFileAccess
 
     private const int CurrentDirectory = -100;
     private const uint BasicFields = 0x7ff, InodeField = 0x100, BirthField = 0x800;
-    private const int TypeBits = 0xf000, RegularFile = 0x8000;
+    private const int TypeBits = 0xf000, RegularFile = 0x8000, BlockDevice = 0x6000;
     private const int Invalid = 22, SetFlags = 4, MaxPath = 4096;
 
     private static int Direct => RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x10000 : 0x4000;
@@ -59,6 +59,22 @@ internal static class RootSquashFileAccess
         var status = default(Status);
         return Call(path, () => Statx(CurrentDirectory, path, 0, InodeField, out status), out _) == 0 ? status.Inode : null;
     }
+
+    /// <summary>Identifies a file or a block device on this host; null if it is neither, or cannot be seen.</summary>
+    internal static DiskNumber? DiskNumberOf(string path)
+    {
+        var status = default(Status);
+        if (Call(path, () => Statx(CurrentDirectory, path, 0, BasicFields, out status), out _) != 0) return null;
+        return (status.Mode & TypeBits) switch
+        {
+            RegularFile => new(status.FileSystem, status.Inode),
+            BlockDevice => new(status.Device, Inode: null),
+            _ => null,
+        };
+    }
+
+    /// <summary>The user ID of a file's owner; null if it cannot be seen.</summary>
+    internal static uint? UserOf(string path) => Statx(CurrentDirectory, path, 0, BasicFields, out var status) == 0 ? status.User : null;
 
     /// <summary>Looks at a file without opening it; 0, or why it cannot be seen.</summary>
     internal static int Look(string path, out bool isRegular)
@@ -155,5 +171,18 @@ internal static class RootSquashFileAccess
 
         [FieldOffset(88)]
         public uint BirthNanoseconds;
+
+        /// <summary>The major and minor number of a device node.</summary>
+        [FieldOffset(128)]
+        public ulong Device;
+
+        /// <summary>The major and minor number of the file system that holds the file.</summary>
+        [FieldOffset(136)]
+        public ulong FileSystem;
     }
 }
+
+/// <summary>The kernel's numbers of a disk, which are the same under all of its paths.</summary>
+/// <param name="Device">The block device, or the file system that holds the file.</param>
+/// <param name="Inode">The file; null for a block device.</param>
+internal readonly record struct DiskNumber(ulong Device, ulong? Inode);

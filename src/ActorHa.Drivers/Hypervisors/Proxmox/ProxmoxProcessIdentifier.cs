@@ -52,18 +52,10 @@ internal sealed class ProxmoxProcessIdentifier(ProxmoxVmIdMap numbers)
     /// </summary>
     private static bool IsDaemonizing(int pid)
     {
-        if (Stat(pid) is not { } own) return false;
+        if (ProcessTable.Stat(pid) is not { } own) return false;
         var session = int.Parse(own[3], CultureInfo.InvariantCulture);
         if (session == pid) return true;
-        return session > 0 && Stat(session) is [not ("Z" or "X"), ..];
-    }
-
-    /// <summary>The fields of <c>/proc/PID/stat</c> after the process's name: state, parent, group, session and so on.</summary>
-    internal static string[]? Stat(int pid)
-    {
-        if (ProcessTable.ReadFile($"/proc/{pid}/stat") is not { Length: > 0 } line) return null;
-        var stat = Encoding.UTF8.GetString(line);
-        return stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
+        return session > 0 && ProcessTable.Stat(session) is [not ("Z" or "X"), ..];
     }
 
     private static (VmName? Vm, Epoch Epoch)? StartMarksOf(int pid)

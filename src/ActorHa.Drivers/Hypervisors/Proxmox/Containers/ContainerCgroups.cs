@@ -20,7 +20,7 @@ internal sealed class ProcessIdentity(int pid, string started)
 
     /// <summary>Identifies a process; null if it has exited. A process counts as running while any of its threads is left.</summary>
     internal static ProcessIdentity? Of(int pid) =>
-        ProxmoxProcessIdentifier.Stat(pid) is { } stat
+        ProcessTable.Stat(pid) is { } stat
             && (stat[0] is not ("Z" or "X") || stat[17] is not ("0" or "1")) ? new(pid, stat[19]) : null;
 
     /// <summary>Null if it has ended.</summary>
@@ -72,7 +72,7 @@ internal sealed class ContainerCgroups(string mount)
 
     /// <summary>The monitor that has started this init; null if it has died.</summary>
     internal ProcessIdentity? MonitorOf(string id, ProcessIdentity init) =>
-        Monitors(id).Where(pid => ProxmoxProcessIdentifier.Stat(init.Pid)?[1] == $"{pid}").Select(ProcessIdentity.Of).FirstOrDefault();
+        Monitors(id).Where(pid => ProcessTable.Stat(init.Pid)?[1] == $"{pid}").Select(ProcessIdentity.Of).FirstOrDefault();
 
     private IEnumerable<int> Monitors(string id) => All($"{_root}/lxc.monitor/{id}");
 

@@ -25,7 +25,7 @@ internal sealed record ProxmoxTaskChain(IReadOnlyList<ProxmoxTaskProcess> Links)
 
     /// <summary>A process's parent; 0 if it is gone.</summary>
     private static int ParentOf(int pid) =>
-        ProxmoxProcessIdentifier.Stat(pid) is [_, var parent, ..] ? int.Parse(parent, CultureInfo.InvariantCulture) : 0;
+        ProcessTable.Stat(pid) is [_, var parent, ..] ? int.Parse(parent, CultureInfo.InvariantCulture) : 0;
 
     /// <summary>
     /// Whether ActorHa has called <c>qm</c> for this VM. A task's title overwrites its environment, so its parent is asked. A call that has
