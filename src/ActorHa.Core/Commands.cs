@@ -130,6 +130,7 @@ public static class CommandDecider
         ClaimDisks c => DiskClaims.Decide(s, v, c),
         ClaimReplica c => DiskClaims.Decide(s, v, c),
         DiscardCopy c => ReplicaCommands.Decide(s, c),
+        UseCopy c when SavedMemory.IsGivenUpBy(s, c) => SavedMemory.GiveUp(s, c),
         UseCopy c when s.Vm(c.Vm).IsReplicaUnknown => UnknownReplicas.Choose(s, v, c),
         UseCopy c when s.Vm(c.Vm).Replication is { } r => ReplicaCommands.Decide(s, v, c, r),
         UseCopy c => DiskClaims.Decide(s, v, c),

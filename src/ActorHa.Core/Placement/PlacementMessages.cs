@@ -6,6 +6,7 @@ internal static class PlacementMessages
     public static string WhyNoHost(ClusterState s, VmName name, List<MemberName> allowed)
     {
         var (vm, state) = (s.Config.Vms[name], s.Vm(name));
+        if (SavedMemory.WhyWait(s, name) is { } memory) return memory;
         if (WhyNoCopy(s, name) is { } copies) return copies;
         if (state.Replication is { } r && vm.Failover) return ZfsReplicaHosts.WhyWait(s, name, r);
         if (state.Pin is { } pin) return $"waits for its host {pin.Host}, which alone has one of its disks";

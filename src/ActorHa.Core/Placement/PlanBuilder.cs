@@ -90,6 +90,7 @@ internal sealed class PlanBuilder(ClusterState s, IReadOnlySet<MemberName> usabl
     {
         var state = s.Vm(vm);
         var allowed = HostCapacity.Allowed(s, vm).Where(s.Config.Hosts.ContainsKey);
+        if (SavedMemory.HostOf(s, vm) is { } saved) allowed = allowed.Where(host => host == saved);
         var byLoad = Spreading.Rank(s, s.Config.Vms[vm], allowed, host => _free[host]);
         var byData = ZfsReplicaHosts.Rank(s, state.Replication, byLoad);
         var hosts = _affinity.Rank(vm, byData, usable.Contains, host => _free[host]).ToList();
