@@ -125,6 +125,9 @@ public sealed class SharedDisksTests
     [InlineData("<devices><disk><source pool='vms' volume='quorum'/><shareable/></disk></devices>", null)]
     [InlineData("<os><loader readonly='yes'>/usr/CODE.fd</loader><nvram>/srv/mail_VARS.fd</nvram></os>", "/srv/mail_VARS.fd")]
     [InlineData("<os><nvram template='/usr/VARS.fd'/></os>", null)]
+    [InlineData(
+        "<commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'><arg value='-hda'/><arg value='/srv/mail.img'/></commandline>",
+        "/srv/mail.img")]
     public void A_resource_shared_by_a_copied_libvirt_domain_is_found(string part, string? twice) =>
         AssertTwice(twice, $"driver = libvirt, definition = \"<domain><memory>4096</memory>{part}</domain>\"");
 

@@ -8,14 +8,14 @@ namespace ActorHa.Configuration;
 /// </summary>
 internal static class LibvirtNameCheck
 {
-    /// <summary>Warns if the definition has no UUID and its name differs from the VM's.</summary>
+    /// <summary>Refuses a definition that has no UUID, and whose name differs from the VM's.</summary>
     public static void Look(string vm, Section section, ConfigWarnings doubts)
     {
         if (section.Value("definition") is not HoconScalar text) return;
         if (LibvirtDomain.Read(text.Text, out _) is not { Uuid: null, Name: { } name }) return;
         if (name == vm || name == "{vm}") return;
-        doubts.Warn(text.Origin, section.PathOf("definition"), $"<name>{name}</name>", $"<name>{vm}</name>",
-            $"what runs as {name} is not adopted, but started a second time: "
-                + "shut it down first, or give its <uuid>, which \"virsh dumpxml\" prints");
+        doubts.Fault(text.Origin, section.PathOf("definition"), $"<name>{name}</name>", $"<name>{vm}</name>",
+            $"what runs as {name} would not be recognised, and could be started a second time: "
+                + "give its <uuid>, which \"virsh dumpxml\" prints");
     }
 }

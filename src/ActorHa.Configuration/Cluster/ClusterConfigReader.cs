@@ -123,6 +123,7 @@ public static class ClusterConfigReader
             VmCapacityCheck.Look(section, vms[new(vm)], hosts, doubts);
             QemuArgumentCheck.Look(section, doubts);
             LibvirtNameCheck.Look(vm, section, doubts);
+            UnsafeCacheCheck.Look(section, vms[new(vm)], doubts);
         }
         var notify = NotificationConfigReader.Read(cluster, devices, doubts);
         if (policies.RequireTwoProofs

@@ -12,6 +12,8 @@ public sealed class LibvirtDomain
 
     private const long Mebibyte = 1L << 20;
 
+    private static readonly XNamespace Qemu = "http://libvirt.org/schemas/domain/qemu/1.0";
+
     private readonly XElement _domain;
 
     private LibvirtDomain(XElement domain) => _domain = domain;
@@ -117,13 +119,38 @@ public sealed class LibvirtDomain
         foreach (var mac in MacAddresses) yield return VmResource.Address(mac);
         foreach (var disk in _domain.Descendants("disk"))
             if (PlaceOf(disk.Element("source")) is { } place) yield return new(place, "disk", MayShare(disk));
+        foreach (var disk in QemuDisks.Of(PassedArguments)) yield return new(disk.File, "disk", disk.MayShare);
         foreach (var place in VariableStores()) yield return new(place, "UEFI variable store");
+    }
+
+    /// <summary>The arguments in its <c>qemu:commandline</c>, with which it may hand disks straight to QEMU.</summary>
+    public IReadOnlyList<string> PassedArguments =>
+        [.. _domain.Elements(Qemu + "commandline").Elements(Qemu + "arg").Select(arg => (string?)arg.Attribute("value") ?? "")];
+
+    /// <summary>The disks that it writes to with <c>cache='unsafe'</c>.</summary>
+    internal IEnumerable<string> UnflushedDisks() => _domain.Elements("devices").Elements("disk")
+        .Where(disk => (string?)disk.Element("driver")?.Attribute("cache") == "unsafe" && !MayShare(disk))
+        .Select(disk => PlaceOf(disk.Element("source")))
+        .OfType<string>()
+        .Concat(QemuDisks.Unflushed(PassedArguments).Select(disk => disk.File));
+
+    /// <summary>Whether it has UEFI variables, and leaves the name of their file to libvirt.</summary>
+    public bool HasUnnamedVariableStore
+    {
+        get
+        {
+            var os = _domain.Element("os");
+            var loader = os?.Element("loader");
+            var isUefi = (string?)os?.Attribute("firmware") == "efi" || (string?)loader?.Attribute("type") == "pflash";
+            return isUefi && (string?)loader?.Attribute("stateless") != "yes" && !VariableStores().Any();
+        }
     }
 
     /// <summary>Where its firmware keeps its settings.</summary>
     internal IEnumerable<string> VariableStores() =>
-        from variables in _domain.Elements("os").Elements("nvram")
-        let place = PlaceOf(variables.Element("source")) ?? QemuDisks.PathOf(variables.Value.Trim())
+        from variables in _domain.Elements("os").Elements()
+        where variables.Name.LocalName is "nvram" or "varstore"
+        let place = PlaceOf(variables.Element("source")) ?? QemuDisks.PathOf((string?)variables.Attribute("path") ?? variables.Value.Trim())
         where place.Length > 0
         select place;
 

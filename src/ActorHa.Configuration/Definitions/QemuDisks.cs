@@ -34,6 +34,21 @@ public static partial class QemuDisks
         }
     }
 
+    /// <summary>The disks that the guest writes to, and whose flushes QEMU ignores.</summary>
+    internal static IEnumerable<QemuDisk> Unflushed(IReadOnlyList<string> arguments)
+    {
+        var words = WordsOf(arguments);
+        var unflushed = words.FindAll(word => word.Keys.Exists(IgnoresFlushes));
+
+        // A format's node may have the option, and the node below it the file.
+        var below = unflushed.SelectMany(word => word.Values("file")).ToList();
+        unflushed.AddRange(words.Where(word => word.Option == "-blockdev" && word.Names.Any(below.Contains)));
+        return Of(arguments).Where(disk => !disk.MayShare && unflushed.Exists(word => word.At == disk.Argument));
+
+        static bool IgnoresFlushes((string Key, string Value) option) =>
+            option is ("cache", "unsafe") || (Last(option.Key) == "no-flush" && QemuArgumentParser.IsOn(option.Value));
+    }
+
     /// <summary>The images of the flash memory, where the firmware keeps its settings.</summary>
     internal static IEnumerable<string> VariableStores(IReadOnlyList<string> arguments)
     {

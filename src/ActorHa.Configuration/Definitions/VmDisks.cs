@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using System.Xml.Linq;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 
@@ -9,8 +8,6 @@ namespace ActorHa.Configuration;
 /// <summary>The disks that a VM writes to and has not declared shared, by the names that <c>config check</c> compares.</summary>
 public static class VmDisks
 {
-    private static readonly XNamespace Qemu = "http://libvirt.org/schemas/domain/qemu/1.0";
-
     /// <summary>Caches parsed definitions while a configuration refers to them, because the rules ask after every journal entry.</summary>
     private static readonly ConditionalWeakTable<string, ParsedDefinition> Known = [];
 
@@ -26,9 +23,7 @@ public static class VmDisks
         return disks;
     }
 
-    /// <summary>
-    /// The files among a VM's disks that only hold its UEFI variables. No two VMs may share one, but each host may have its own.
-    /// </summary>
+    /// <summary>The files among a VM's disks that hold its UEFI variables.</summary>
     public static DiskSet VariableStores(VmName vm, string driver, string definition)
     {
         var stores = driver switch
@@ -37,7 +32,8 @@ public static class VmDisks
             "qemu" => QemuDisks.VariableStores([.. Arguments(definition).Select(word => QemuArgumentParser.Filled(word, vm.Value))]),
             _ => [],
         };
-        return new(stores.Where(store => store.StartsWith('/') && !store.StartsWith("/dev/", StringComparison.Ordinal)));
+        var files = stores.Where(store => store.StartsWith('/') && !store.StartsWith("/dev/", StringComparison.Ordinal));
+        return new(files.Where(Of(vm, driver, definition).Has));
     }
 
     private static IEnumerable<string> Read(string vm, string driver, string definition) => driver switch
@@ -54,15 +50,10 @@ public static class VmDisks
     /// <summary>The disks of any domain, managed or not.</summary>
     public static DiskSet Of(LibvirtDomain domain) => new(OfDomain(domain));
 
-    /// <summary>A domain may hand disks straight to QEMU, in its <c>qemu:commandline</c>.</summary>
     private static IEnumerable<string> OfDomain(LibvirtDomain? domain)
     {
-        if (domain is null) return [];
         var address = VmResource.Address("").What;
-        var passed =
-            domain.Element.Elements(Qemu + "commandline").Elements(Qemu + "arg").Select(arg => (string?)arg.Attribute("value") ?? "");
-        return domain.Resources().Where(thing => !thing.MayShare && thing.What != address)
-            .Select(thing => thing.Name).Concat(OfArguments(passed));
+        return domain?.Resources().Where(thing => !thing.MayShare && thing.What != address).Select(thing => thing.Name) ?? [];
     }
 
     private static IEnumerable<string> Arguments(string definition)

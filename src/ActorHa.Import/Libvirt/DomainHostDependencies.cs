@@ -35,7 +35,7 @@ internal sealed class DomainHostDependencies
         foreach (var screen in devices.All("graphics")) Listens(screen, screen.AttributeText("listen"));
         foreach (var listen in devices.All("graphics").SelectMany(g => g.All("listen"))) Listens(listen, listen.AttributeText("address"));
         foreach (var device in devices?.Elements() ?? []) Other(device);
-        Firmware(domain.One("os"));
+        Firmware(domain);
         Processor(domain);
     }
 
@@ -78,8 +78,8 @@ internal sealed class DomainHostDependencies
             .Where(e => e.Name.LocalName == "backingStore" && e.AttributeText("type") is "file" or "block"))
             if (SourceOf(below) is { } image) Local(below, "disk", image);
         var mayWrite = disk.One("readonly") is null && drive is "disk" or "lun";
-        if (mayWrite && disk.One("driver").AttributeText("cache") is not ("none" or "directsync"))
-            Danger(disk, $"{name} is opened without cache='none': after a failover the new host may read stale cached data");
+        if (mayWrite && disk.One("driver").AttributeText("cache") == "unsafe")
+            Danger(disk, $"{name} has cache='unsafe', so a host that fails would leave it damaged: use cache='none'");
     }
 
     private void Local(XElement disk, string drive, string name)
@@ -153,19 +153,14 @@ internal sealed class DomainHostDependencies
         if (tpm.One("backend").One("encryption").AttributeText("secret") is { } secret)
             Need($"the secret {secret} for its TPM (virsh secret-define)");
         if (tpm.One("backend").AttributeText("type") == "passthrough") Bind(tpm, "the host's TPM is passed through to it");
-        else
-            Danger(tpm, "its TPM state is stored only on this host: elsewhere the guest may ask for a recovery key");
+        else Need("its TPM state on shared storage");
     }
 
-    private void Firmware(XElement? os)
+    private void Firmware(XElement domain)
     {
-        var isUefi = os.AttributeText("firmware") == "efi" || os.One("loader").AttributeText("type") == "pflash";
-        if (isUefi && os.One("nvram") is null && os.One("loader").AttributeText("stateless") != "yes")
-            Danger(os!,
-                "its UEFI settings are stored only on this host and are reset on another. Use <nvram> to put them on shared storage");
-        if (os.One("nvram") is { } nvram)
-            Danger(nvram,
-                $"its UEFI settings are in {nvram.Text() ?? SourceOf(nvram)}: they are reset on another host unless that file is shared");
+        var os = domain.One("os");
+        var hasVariables = os.One("nvram") is not null || LibvirtDomain.Of(domain).HasUnnamedVariableStore;
+        if (hasVariables) Need("its UEFI variables on shared storage");
         foreach (var part in os.All("loader").Concat(os.All("kernel")).Concat(os.All("initrd")))
             if (part.Text() is { } path) Need(path);
     }

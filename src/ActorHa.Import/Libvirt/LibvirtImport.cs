@@ -45,18 +45,20 @@ internal sealed class LibvirtImport(ImportReport report, ImportedSecretFiles sec
             return;
         }
         // If a cluster.conf has named this VM already, its placement is kept.
-        if (!_named.TryGetValue(name, out var vm))
-        {
-            vm = new VmDraft(draft.VmNames.For(name), "libvirt") { Source = name };
-            draft.Vms.Add(vm);
-        }
+        var vm = _named.GetValueOrDefault(name) ?? new VmDraft(draft.VmNames.For(name), "libvirt") { Source = name };
+
         // The agent finds a running domain by its UUID, or else by its name.
-        if (vm.Name != name && uuid is not null)
-            report.Changed(at, $"the domain {name} is called {vm.Name} here; where it runs it is found by its <uuid>");
-        else if (vm.Name != name)
+        if (vm.Name != name && uuid is null)
+        {
             report.Unsafe(at,
-                $"the domain {name} is called {vm.Name} here. If it runs as {name} when you apply, it is started a second time: "
-                + $"shut it down first, run virsh domrename {ShellQuoted(name)} {vm.Name}, and import it again");
+                $"{name}: left out; it would be called {vm.Name} here, and without <uuid> it could be started a second time. "
+                + $"Import the output of virsh dumpxml --inactive {ShellQuoted(name)}");
+            return;
+        }
+
+        if (!_named.ContainsKey(name)) draft.Vms.Add(vm);
+        if (vm.Name != name) report.Changed(at, $"the domain {name} is called {vm.Name} here; where it runs it is found by its <uuid>");
+
         vm.Notes.Clear();
         var ties = new DomainHostDependencies(file, domain);
         if (ties.Needs.Count > 0) vm.Notes.Add($"Each of its hosts needs {string.Join(", ", ties.Needs)}.");

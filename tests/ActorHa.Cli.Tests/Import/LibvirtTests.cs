@@ -128,7 +128,7 @@ public sealed class LibvirtTests : IDisposable
     [InlineData(
         "<disk type='file' device='disk'><driver cache='none'/><source file='/var/lib/libvirt/images/a.qcow2'/></disk>",
         "/var/lib/libvirt/images/a.qcow2 is in libvirt's local image directory")]
-    [InlineData("<disk type='file' device='disk'><source file='/nfs/a.qcow2'/></disk>", "/nfs/a.qcow2 is opened without cache='none'")]
+    [InlineData("<disk type='file'><driver cache='unsafe'/><source file='/nfs/a.qcow2'/></disk>", "/nfs/a.qcow2 has cache='unsafe'")]
     [InlineData(
         "<disk type='file' device='cdrom'><source file='/root/debian.iso'/></disk>",
         "its cdrom /root/debian.iso must exist on each host")]
@@ -140,7 +140,6 @@ public sealed class LibvirtTests : IDisposable
         + "<backingStore type='file'><source file='/var/lib/libvirt/images/a.qcow2'/><backingStore/></backingStore></disk>",
         "/var/lib/libvirt/images/a.qcow2 is in libvirt's local image directory")]
     [InlineData("<filesystem type='mount'><source dir='/srv/data'/></filesystem>", "its folder /srv/data is local to the host")]
-    [InlineData("<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>", "its TPM state is stored only on this host")]
     public async Task Resources_that_another_host_may_lack_are_reported(string device, string danger)
     {
         var domain = Mail.Replace("<devices>", $"<devices>\n{device}", StringComparison.Ordinal);
@@ -156,11 +155,11 @@ public sealed class LibvirtTests : IDisposable
     [InlineData("<os><loader type='pflash' readonly='yes'>/usr/share/OVMF/OVMF_CODE_4M.fd</loader>", true)]
     [InlineData("<os><loader type='pflash' stateless='yes'>/usr/share/OVMF/OVMF.amdsev.fd</loader>", false)]
     [InlineData("<os firmware='bios'>", false)]
-    public async Task Uefi_settings_of_one_host_are_said(string os, bool isSaid)
+    public async Task Uefi_variables_are_among_the_needs(string os, bool isSaid)
     {
         var (_, text, error) = await bench.Import("libvirt", bench.File("mail.xml", Mail.Replace("<os>", os, StringComparison.Ordinal)));
-        Assert.Equal(isSaid, error.Contains("mail.xml:8: unsafe: mail: its UEFI settings are stored only on this host", StringComparison.Ordinal));
-        Assert.Equal(os.Contains("/OVMF"), text.Contains("needs /dev/mapper/mail on shared storage, the bridge br0, /usr/share/OVMF/"));
+        Assert.Equal(isSaid, error.Contains("the bridge br0, its UEFI variables on shared storage", StringComparison.Ordinal));
+        Assert.Equal(os.Contains("/OVMF"), text.Contains(", /usr/share/OVMF/"));
     }
 
     [Fact]
@@ -244,17 +243,13 @@ public sealed class LibvirtTests : IDisposable
 
     /// <summary>Where it runs it is found by its identity, or by its name: a start of the same disks would be a second life.</summary>
     [Fact]
-    public async Task A_domain_under_another_name_and_without_an_identity_is_unsafe_when_it_is_imported_and_when_it_is_applied()
+    public async Task A_domain_under_another_name_and_without_an_identity_is_left_out()
     {
         var xml = Regex.Replace(Mail, "<uuid>.*</uuid>", "").Replace("<name>mail</name>", "<name>DC01</name>", StringComparison.Ordinal);
         var file = bench.File("mail.xml", xml);
         var (_, text, error) = await bench.Import("libvirt", file, "--vms-only");
-        Assert.Contains("unsafe: the domain DC01 is called dc01 here. If it runs as DC01 when you apply", error, StringComparison.Ordinal);
-        Assert.Contains("virsh domrename 'DC01' dc01, and import it again", error, StringComparison.Ordinal);
-        const string site = "cluster { name = c, hosts { a { memory = 8G, fencing = [] }, b { memory = 8G, fencing = [] } }, witnesses = [ w ] }";
-        var (code, _, warning) = await new Run().Of(["config", "check", bench.File("site.conf", $"{site}\n{text}")]);
-        Assert.Equal(ExitCodes.Ok, code);
-        Assert.Contains("cluster.vms.dc01.definition: found <name>DC01</name>, expected <name>dc01</name>", warning, StringComparison.Ordinal);
+        Assert.Contains("unsafe: DC01: left out; it would be called dc01 here, and without <uuid>", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("DC01", text, StringComparison.OrdinalIgnoreCase);
     }
 
     [Theory]
