@@ -6,6 +6,9 @@ internal static class HookScriptCheck
     private static bool IsProgram(string file) =>
         OperatingSystem.IsWindows() || File.GetUnixFileMode(file).HasFlag(UnixFileMode.UserExecute);
 
+    /// <summary>See <see cref="HookState.IsOutdated"/>.</summary>
+    internal static bool IsOutdated(string text) => HookScript.ListOf(text) is not null && !HookScript.IsCurrentVersion(text);
+
     /// <summary>The reason why the script does not guard starts; null if it does.</summary>
     internal static string? WhyNot(string file, string text, string? list)
     {

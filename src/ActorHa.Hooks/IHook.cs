@@ -73,6 +73,9 @@ public sealed record HookState(string Driver, bool IsInstalled, bool IsOn, int V
     /// <summary>An operator has turned it off, so the agent does not install it.</summary>
     public bool IsDeclined { get; init; }
 
+    /// <summary>Its script guards starts, but is another version's, so the agent writes it again.</summary>
+    public bool IsOutdated { get; init; }
+
     /// <summary>Why it cannot be installed, with the command that changes that; null = it can.</summary>
     public string? Obstacle { get; init; }
 }

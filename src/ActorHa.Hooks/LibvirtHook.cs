@@ -27,7 +27,7 @@ public sealed class LibvirtHook(LocalMachine host) : IHook
         if (!HookScript.IsOurs(text))
             return new HookState(Driver, false, false, vms, $"{_file} is not ActorHa's hook") { Obstacle = $"rename {_file}" };
         var why = HookScriptCheck.WhyNot(_file, text, list);
-        return new HookState(Driver, true, why is null, vms, why ?? "");
+        return new HookState(Driver, true, why is null, vms, why ?? "") { IsOutdated = HookScriptCheck.IsOutdated(text) };
     }
 
     /// <inheritdoc/>

@@ -1,3 +1,6 @@
+using System.Text.RegularExpressions;
+using ActorHa.Core;
+
 namespace ActorHa.Hooks;
 
 /// <summary>A VM that the cluster manages, as a hypervisor knows it.</summary>
@@ -10,14 +13,17 @@ public sealed record ManagedVm(string Driver, string Id, string Vm, string Owner
 {
     /// <summary>Distinguishes guests that have had the same <see cref="Id"/>. Null matches any of them.</summary>
     public string? Identity { get; init; }
+
+    /// <summary>The disks that no other guest may write to.</summary>
+    public DiskSet Disks { get; init; } = DiskSet.Empty;
 }
 
 /// <summary>
 /// The list of managed VMs on a host's own disk, which a hook can read while no agent runs. Each VM has a file DRIVER/ID. Its lines are the
-/// VM's name, its owner, this host's name, and the VM's identity if that is known.
+/// VM's name, its owner, this host's name, the VM's identity if that is known, and its disks.
 /// </summary>
 /// <param name="folder">The list's folder.</param>
-public sealed class ManagedVmList(string folder)
+public sealed partial class ManagedVmList(string folder)
 {
     /// <summary>The list's folder in a member's state directory.</summary>
     public static string FolderIn(string stateDirectory) => Path.Combine(stateDirectory, "hook");
@@ -33,11 +39,7 @@ public sealed class ManagedVmList(string folder)
     {
         Directory.CreateDirectory(folder);
         var wanted = new Dictionary<string, string>();
-        foreach (var vm in vms)
-        {
-            var identity = vm.Identity is null ? "" : $"{vm.Identity}\n";
-            wanted[Path.Combine(folder, vm.Driver, vm.Id)] = $"{vm.Vm}\n{vm.Owner}\n{vm.Here}\n{identity}";
-        }
+        foreach (var vm in vms) wanted[Path.Combine(folder, vm.Driver, vm.Id)] = TextOf(vm);
 
         foreach (var (file, text) in wanted)
         {
@@ -66,6 +68,17 @@ public sealed class ManagedVmList(string folder)
     /// <summary>Counts a hypervisor's managed VMs. A VM that is listed by both name and UUID counts once.</summary>
     public static int Count(string? list, string driver) =>
         list is null ? 0 : new ManagedVmList(list).Files(driver).Select(NameIn).Distinct().Count();
+
+    private static string TextOf(ManagedVm vm)
+    {
+        var disks = vm.Disks.Names.Select(disk => Servers().Replace(disk, ""));
+        string[] more = vm.Identity is null && vm.Disks.IsEmpty ? [] : [vm.Identity ?? "", .. disks];
+        return string.Join('\n', [vm.Vm, vm.Owner, vm.Here, .. more, ""]);
+    }
+
+    /// <summary>The servers in the name of a network disk that is the same through any of them.</summary>
+    [GeneratedRegex("(?<=^(rbd|iscsi|gluster)://)[^/]*")]
+    private static partial Regex Servers();
 
     private IEnumerable<string> Files(string driver) => !Directory.Exists(folder)
         ? []

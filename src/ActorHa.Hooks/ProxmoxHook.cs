@@ -54,7 +54,8 @@ public sealed class ProxmoxHook(LocalMachine host) : IHook
         var text = HookFileAccess.Read(FileOn(place));
         var vms = ManagedVmList.Count(list ?? HookScript.ListOf(text), Driver);
         if (text is null) return new HookState(Driver, false, false, vms, "no hook") { IsDeclined = IsTurnedOff() };
-        if (HookScriptCheck.WhyNot(FileOn(place), text, list) is { } why) return new HookState(Driver, true, false, vms, why);
+        if (HookScriptCheck.WhyNot(FileOn(place), text, list) is { } why)
+            return new HookState(Driver, true, false, vms, why) { IsOutdated = HookScriptCheck.IsOutdated(text) };
         var used = HookScript.ListOf(text)!;
         var (come, left) = Changed(used, place);
         var detail = come.Count == 0 ? "" : $"{string.Join(", ", come)} do not use it yet";

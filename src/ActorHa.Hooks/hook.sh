@@ -61,6 +61,54 @@ find_entry() {
     done
 }
 
+# The disks that libvirt's domain would write to, as the list names them. libvirt indents its XML in a fixed way.
+written_disks() {
+    printf '%s\n' "$xml" | awk -F "'" -v quote="'" -v managed="$entry" '
+        function value(key, i) {
+            for (i = 1; i < NF; i += 2) if ($i ~ " " key "=$") return $(i + 1)
+            return ""
+        }
+        function say(disk) {
+            gsub(/&apos;/, quote, disk); gsub(/&quot;/, "\"", disk); gsub(/&lt;/, "<", disk); gsub(/&gt;/, ">", disk)
+            gsub(/&amp;/, "\\&", disk)
+            if (disk != "") print disk
+        }
+        /^    <(disk|nvram)[ >]/ { disk = "" }
+        /^    <nvram.*<\/nvram>/ { disk = $0; gsub(/^ *|<[^>]*>/, "", disk) }
+        /^      <source / { disk = value("file") value("dev") }
+        /^      <source .*volume=/ { disk = value("volume") " in the pool " value("pool") }
+        /^      <source protocol=/ { disk = value("protocol") ":///" value("name") }
+        /^      <(readonly|transient)[ \/]/ || (/^      <shareable/ && managed != "") { disk = "" }
+        /<\/(disk|nvram)>$/ { say(disk) }
+        /^    <qemu:arg / && !/(read-?only|snapshot)(=|&quot;: *)(on|yes|true)|media=cdrom/ {
+            disk = value("value")
+            if (sub(/^(.*,)?(file|(file\.)?filename)=|^.*&quot;filename&quot;: *&quot;/, "", disk)) sub(/(,|&quot;).*/, "", disk)
+            if (disk ~ /^\//) say(disk)
+        }'
+}
+
+# The names under which the list may have a disk. Of the list's own disks only devices are examined, because a share may hang.
+names_of() {
+    printf '%s\n' "$1"
+    case $1 in /*) readlink -f "$1" ;; esac
+    case $1 in /dev/*) ;; *) return ;; esac
+    grep -rh '^/dev/' "$list/$driver" | while IFS= read -r device; do
+        # shellcheck disable=SC3013 # dash and BusyBox have -ef.
+        [ ! "$device" -ef "$1" ] || printf '%s\n' "$device"
+    done
+}
+
+# Says so if libvirt's domain would write to a disk of a managed VM other than $1. It needs no agent, as unmanaged domains need none.
+taken_disk() {
+    [ "$driver" = libvirt ] || return 0
+    written_disks | while IFS= read -r disk; do names_of "$disk"; done | while IFS= read -r name; do
+        grep -rlxF -e "$name" "$list/$driver" | while IFS= read -r file; do
+            read -r user < "$file"
+            [ "$user" = "$1" ] || printf '%s\n' "$name is a disk of $user, which ActorHa manages: first run actorha vm release $user"
+        done
+    done | sed -n 1p
+}
+
 # Whether the host has just booted, and its agent has not confirmed the list since: what came to the cluster meanwhile is not on it.
 is_early() {
     [ -e "$permits/trusted" ] && return 1
@@ -93,8 +141,8 @@ start_later() {
 put_off() {
     later=
     case $phase in
-        # One that libvirt keeps no definition of could not be started later.
-        prepare) [ -e "$libvirt_etc/qemu/$1.xml" ] || pass "$@"; later=yes ;;
+        # One that libvirt keeps no definition of cannot be started later.
+        prepare) [ -e "$libvirt_etc/qemu/$1.xml" ] && later=yes ;;
         # Later, a VM that was saved to any other file would boot instead.
         restore) [ -e "$libvirt_lib/qemu/save/$1.save" ] && later=yes ;;
         # Proxmox VE starts a VM where its configuration lies, and that is on one host.
@@ -136,7 +184,7 @@ esac
 
 [ -n "$list" ] || pass "$@"
 find_entry "$1"
-[ -n "$entry" ] || is_early 2> /dev/null || pass "$@"
+[ -n "$entry" ] || [ -n "$(taken_disk '' 2> /dev/null)" ] || is_early 2> /dev/null || pass "$@"
 
 # libvirt says what a start is for in a call of its own, a moment before "prepare".
 if [ "$driver/$phase" = libvirt/prepare ] && [ -f "$permits/$driver/$1.next" ]; then
@@ -160,10 +208,12 @@ permit=
 [ -n "$epoch" ] && [ "$epoch" = "$permit" ] && pass "$@"
 # ActorHa's own qm start, whose order was withdrawn while it hung. The agent would take it for a person's.
 [ "$driver" = proxmox ] && [ -n "$epoch" ] && refuse 'ActorHa has cancelled this start'
-[ -n "$entry" ] || put_off "$@"
 
 vm='' here=''
-{ read -r vm; read -r _; read -r here; } < "$entry"
+[ -z "$entry" ] || { read -r vm; read -r _; read -r here; } < "$entry"
+taken=$(taken_disk "$vm" 2> /dev/null)
+[ -z "$taken" ] || refuse "$taken"
+[ -n "$entry" ] || put_off "$@"
 case $vm in
     '' | *[!a-z0-9-]*) refuse 'ActorHa runs this VM: actorha vm start VM' ;;
 esac

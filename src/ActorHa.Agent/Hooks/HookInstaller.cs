@@ -23,7 +23,7 @@ public sealed class HookInstaller(
     private string _loggedProblem = "";
     private bool _waitsForOthers;
 
-    /// <summary>The hooks that this host installs by itself where they are missing.</summary>
+    /// <summary>The hooks that this host installs by itself where they are missing or outdated.</summary>
     public Func<IEnumerable<HookSettings>> Wanted { get; init; } = () => [];
 
     /// <summary>Has another value when the list of managed VMs may have changed.</summary>
@@ -100,7 +100,8 @@ public sealed class HookInstaller(
     }
 
     /// <summary>There are no hosts in observe mode, in which no file of the hypervisor may change.</summary>
-    private bool IsToInstall(IHook hook) => hosts().Any() && hook.Look(list) is { IsInstalled: false } state && IsWanted(state);
+    private bool IsToInstall(IHook hook) =>
+        hosts().Any() && hook.Look(list) is ({ IsInstalled: false } or { IsOutdated: true }) and var state && IsWanted(state);
 
     private bool IsWanted(HookState hook) => !hook.IsDeclined && Wanted().Any(wanted => wanted.Driver == hook.Driver);
 

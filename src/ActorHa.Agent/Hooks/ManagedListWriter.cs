@@ -198,7 +198,10 @@ public sealed class ManagedListWriter(
     }
 
     private IEnumerable<ManagedVm> Known(VmName name, VmConfig vm) =>
-        Ids(name, vm).Select(id => new ManagedVm(DriverCapabilities.Of(vm.Driver).Hook, id, name.Value, "", self.Value));
+        Ids(name, vm).Select(id => new ManagedVm(DriverCapabilities.Of(vm.Driver).Hook, id, name.Value, "", self.Value)
+        {
+            Disks = vm.Driver == "libvirt" ? VmDisks.Of(name, vm) : DiskSet.Empty,
+        });
 
     private static string OwnerOf(ClusterState state, VmName vm) => state.IsOwned(vm) ? state.Vm(vm).Owner!.Host.Value : "";
 

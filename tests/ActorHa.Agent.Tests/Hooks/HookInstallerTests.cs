@@ -57,6 +57,23 @@ public sealed class HookInstallerTests
         Assert.Equal((installed, 0), (hook.Installed, hook.Finished));
     }
 
+    [Testing.NeedsTheory]
+    [InlineData("/list", true)]
+    [InlineData("", false)]
+    public async Task The_script_of_another_version_is_replaced_unless_it_was_disabled(string list, bool isReplaced)
+    {
+        using var root = new Os.TempFolder();
+        var hook = new LibvirtHook(new LocalMachine(root.Path, (_, _) => null));
+        var settings = new HookSettings("libvirt", "/list", "/permits", "/socket", ["actorha"]);
+        hook.On(settings with { List = list }, []);
+        await File.AppendAllTextAsync(Path.Combine(root.Path, "etc/libvirt/hooks/qemu.d/actorha"), "# another version\n");
+        Assert.False(hook.Look("/list").IsOn);
+
+        var site = Task.FromResult(new SiteDto(true, "", [], []));
+        await new HookInstaller("/list", [hook], () => Hosts, () => site, NullLogger.Instance) { Wanted = () => [settings] }.LookAsync();
+        Assert.Equal(isReplaced, hook.Look("/list").IsOn);
+    }
+
     [Testing.NeedsFact]
     public async Task On_Proxmox_VE_it_goes_onto_local_and_VMs_call_it_once_every_host_has_it_there()
     {

@@ -49,6 +49,15 @@ public sealed class ManagedListWriterTests : IDisposable
     }
 
     [Fact]
+    public async Task The_list_has_the_disks_that_a_domain_writes_to()
+    {
+        const string Disks = "<disk><source file='/srv/mail'/></disk><disk><source file='/srv/base'/><readonly/></disk>"
+            + "<disk><source protocol='rbd' name='vms/mail'><host name='mon'/></source></disk>";
+        Learn(State(Vm("mail", "libvirt", $"<domain><devices>{Disks}</devices></domain>")));
+        await HasAsync("libvirt/mail", "mail\n\napplejack\n\n/srv/mail\nrbd:///vms/mail\n");
+    }
+
+    [Fact]
     public async Task A_new_owner_changes_the_file_and_nothing_else()
     {
         var state = State(Vm("mail", "proxmox", "101"), Vm("lists", "proxmox", "102"));

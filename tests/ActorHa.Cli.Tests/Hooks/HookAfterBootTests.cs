@@ -76,8 +76,8 @@ public sealed class HookAfterBootTests : IDisposable
         Assert.Equal((1, Again), await host.LibvirtAsync(shell, "web", "migrate"));
         Assert.Equal((1, Again), await host.LibvirtAsync(shell, "web", "restore"));
         Assert.Equal((1, Again), await host.ProxmoxAsync(shell, "101", environment: ("PVE_MIGRATED_FROM", "rainbowdash")));
+        Assert.Equal((1, Again), await host.LibvirtAsync(shell, "without-definition"));
         Assert.Equal((0, ""), await host.ProxmoxAsync(shell, "101"));
-        Assert.Equal((0, ""), await host.LibvirtAsync(shell, "without-definition"));
         Assert.False(Waits);
         // libvirt's own saved state is what the VM starts from, now and later.
         host.Write("var/lib/libvirt/qemu/save/web.save", "");

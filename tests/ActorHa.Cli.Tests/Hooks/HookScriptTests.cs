@@ -8,6 +8,8 @@ public sealed class HookScriptTests : IDisposable
 {
     private const string Refused = "ActorHa does not let mail start here: it is on rainbowdash\n";
 
+    private static readonly ManagedVm Wiki = new("libvirt", "wiki", "wiki", "", "applejack");
+
     private readonly HookStage host = new();
 
     public void Dispose() => host.Dispose();
@@ -23,6 +25,20 @@ public sealed class HookScriptTests : IDisposable
         Assert.Contains("<name>mail</name>", host.Told("input"), StringComparison.Ordinal);
         host.AgentAnswers(0);
         Assert.Equal((0, ""), await host.LibvirtAsync(shell, "mail"));
+    }
+
+    [NeedsTheory("dash busybox")]
+    [InlineData("dash")]
+    [InlineData("busybox")]
+    public async Task No_other_domain_starts_on_a_managed_device_under_any_of_its_names(string shell)
+    {
+        host.AgentAnswers(0);
+        host.Manage([.. Mail.Libvirt().Select(vm => vm with { Disks = new(["/dev/fd/../root/dev/zero"]) }), Wiki]);
+        const string Taken = "/dev/fd/../root/dev/zero is a disk of mail, which ActorHa manages: first run actorha vm release mail\n";
+        Assert.Equal((1, Taken), await host.LibvirtAsync(shell, "clone", device: "/dev/zero"));
+        Assert.Equal((1, Taken), await host.LibvirtAsync(shell, "wiki", device: "/dev/zero"));
+        Assert.Equal((0, ""), await host.LibvirtAsync(shell, "clone", device: "/dev/null"));
+        Assert.Equal((0, ""), await host.LibvirtAsync(shell, "mail", device: "/dev/zero"));
     }
 
     [NeedsTheory("dash busybox")]

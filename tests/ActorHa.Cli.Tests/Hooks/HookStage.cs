@@ -8,7 +8,10 @@ internal sealed class HookStage : IDisposable
 {
     /// <summary>All that a hook finds of the machine's own programs: none of them reaches its hypervisor.</summary>
     private static readonly string[] Tools =
-        ["busybox", "cat", "dash", "date", "env", "find", "grep", "mkdir", "mv", "rm", "rmdir", "sed", "sh", "sleep", "touch", "tr"];
+    [
+        "awk", "busybox", "cat", "dash", "date", "env", "find", "grep", "mkdir", "mv", "readlink", "rm", "rmdir", "sed", "sh", "sleep",
+        "touch", "tr",
+    ];
 
     public HookStage()
     {
@@ -75,7 +78,7 @@ internal sealed class HookStage : IDisposable
 
     /// <summary>Asks as libvirt does: the domain's XML on standard input.</summary>
     public Task<(int Code, string Said)> LibvirtAsync(
-        string shell, string name, string phase = "prepare", string epoch = "", string uuid = "")
+        string shell, string name, string phase = "prepare", string epoch = "", string uuid = "", string device = "")
     {
         var xml = $"""
             <domain type='kvm'>
@@ -87,6 +90,11 @@ internal sealed class HookStage : IDisposable
               <sysinfo type='fwcfg'>
                 <entry name='opt/{(epoch.Length == 0 ? "other" : "actorha/epoch")}'>{epoch}</entry>
               </sysinfo>
+              <devices>
+                <disk type='block' device='disk'>
+                  <source dev='{device}'/>
+                </disk>
+              </devices>
             </domain>
 
             """;

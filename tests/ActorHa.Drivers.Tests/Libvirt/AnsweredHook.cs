@@ -1,3 +1,4 @@
+using ActorHa.Core;
 using ActorHa.Hooks;
 
 namespace ActorHa.Drivers.Tests.Libvirt;
@@ -37,8 +38,8 @@ internal sealed class AnsweredHook(LibvirtBench bench)
     }
 
     /// <summary>Puts the bench's VM on the hook's list.</summary>
-    public void Manage() =>
-        new ManagedVmList(At("hook")).Write([new ManagedVm("libvirt", bench.Vm.Value, bench.Vm.Value, "", "hosta")], _ => true);
+    public void Manage(DiskSet? disks = null) => new ManagedVmList(At("hook")).Write(
+        [new ManagedVm("libvirt", bench.Vm.Value, bench.Vm.Value, "", "hosta") { Disks = disks ?? DiskSet.Empty }], _ => true);
 
     /// <summary>Requests wait for an answer.</summary>
     public void Hold() => File.WriteAllText(At("hold"), "");
