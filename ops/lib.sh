@@ -32,7 +32,8 @@ need_linux() {
 
 # has PROGRAM: also where an ordinary user's PATH does not lead.
 has() {
-  # That theme is no program.
+  # That firmware and that theme are no programs.
+  [ "$1" != ovmf ] || { [ -f /usr/share/OVMF/OVMF_CODE_4M.fd ]; return; }
   [ "$1" != mkdocs-material ] || { [ -d /usr/share/mkdocs/themes/material ]; return; }
   PATH=$PATH:/usr/sbin:/sbin$(printf ':%s' /usr/lib/postgresql/*/bin) command -v "$1" >/dev/null 2>&1
 }
@@ -44,7 +45,7 @@ package_of() {
     etcdctl) echo etcd-client ;;
     nft) echo nftables ;;
     ip) echo iproute2 ;;
-    unshare | nsenter | setsid) echo util-linux ;;
+    unshare | nsenter | setsid | setpriv) echo util-linux ;;
     qemu-system-x86_64) echo qemu-system-x86 ;;
     qemu-img) echo qemu-utils ;;
     libvirtd) echo 'libvirt-daemon-system libvirt-daemon-driver-qemu' ;;
@@ -83,6 +84,9 @@ package_of() {
     ansible-playbook) echo ansible-core ;;
     shellcheck) echo shellcheck ;;
     mkdocs-material) echo 'mkdocs mkdocs-material python3-pymdownx' ;;
+    losetup) echo mount ;;
+    swtpm_setup) echo 'swtpm swtpm-tools' ;;
+    ovmf) echo ovmf ;;
     cc) echo 'gcc libc6-dev' ;;
     *) fail "no package is known for the program $1" ;;
   esac

@@ -6,10 +6,15 @@ uefi_log=/var/log/libvirt/qemu/uefi-serial.log
 
 play_selftest() { on witness 'actorha selftest --yes --storage /srv/vms --move-guests'; }
 
-# Its variable store and its TPM's state are where libvirt puts them, on the host's own disk.
+# Its variable store and its TPM's state are where libvirt puts them, on the host's own disk, so it stays there. root_squash keeps libvirt
+# from sharing them. It needs neither, and declaring them lets the failover show that the other host's AppArmor allows new ones.
 play_uefi() {
   install_guest pve1 uefi --boot uefi --tpm default --serial pty,log.file=$uefi_log
-  add_guest pve1 uefi
+  on pve1 'actorha vm add uefi --yes; actorha vm set uefi stop-grace=0s'
+  await "the reason why uefi stays" shows status 'UEFI variables'
+  on pve1 'variables=$(virsh dumpxml uefi | sed -n "s,.*>\(.*\)</nvram>,\1,p")
+    actorha vm set uefi "shared-devices=$variables,/var/lib/libvirt/swtpm/$(virsh domuuid uefi)"'
+  await_protection uefi
 }
 
 # fail_over HOST GUEST…: switches it off through its BMC, as the tutorial does.

@@ -34,6 +34,9 @@ public interface IStorageAuthority
     /// <summary>See <see cref="Evictions.Allowed"/>. The answer can take seconds, and holds for its moment only.</summary>
     IReadOnlyList<StorageClient> Evictable(VmName vm);
 
+    /// <summary>Whether a VM has left this disk for another one. See <see cref="ClusterState.ReplacedDisks"/>.</summary>
+    bool WasLeft(string disk) => false;
+
     /// <summary>Submits <see cref="ClaimDisks"/> and returns the cluster's decision.</summary>
     /// <exception cref="TimeoutException">The outcome is not known.</exception>
     Task<AnswerCommand> ClaimAsync(VmName vm, DiskFacts facts);

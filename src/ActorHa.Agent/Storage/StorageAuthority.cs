@@ -38,6 +38,9 @@ public sealed class StorageAuthority(ClusterReadModel readModel, Func<Command, T
     }
 
     /// <inheritdoc/>
+    public bool WasLeft(string disk) => readModel.Now?.State.ReplacedDisks.Any(left => left.Name == disk) == true;
+
+    /// <inheritdoc/>
     public Task<AnswerCommand> ClaimAsync(VmName vm, DiskFacts facts) => decide(new ClaimDisks(vm, facts, "actorha"));
 
     /// <summary>Accepted when this host may write to a DRBD resource without the other copy. It is never forwarded.</summary>

@@ -43,9 +43,12 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
         return isNeeded || staysAccepted ? new(host, identities, replicas) { Doubts = doubts, IsAccepted = staysAccepted } : null;
     }
 
-    /// <summary>The record, or else one without disks that names the VM's last host; null if it has never had one.</summary>
+    /// <summary>
+    /// The record, or else one without disks that names the VM's last host, or the host that had it before the cluster did. Null if there
+    /// is no such host.
+    /// </summary>
     internal static VmStorage? OrEmpty(ClusterState s, VmName vm) =>
-        s.Vm(vm).Storage ?? (Trial.Of(s).Vm(vm).LastHost is { } last ? new(last, [], DiskSet.Empty) : null);
+        s.Vm(vm).Storage ?? ((Trial.Of(s).Vm(vm).LastHost ?? s.Vm(vm).Origin?.Host) is { } last ? new(last, [], DiskSet.Empty) : null);
 
     /// <summary>Whether two records say the same of the disks.</summary>
     internal static bool AreAlike(VmStorage? a, VmStorage? b) => a is null || b is null

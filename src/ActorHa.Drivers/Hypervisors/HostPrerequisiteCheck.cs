@@ -1,11 +1,9 @@
-using System.Buffers.Binary;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Text;
 using ActorHa.Drivers.Hypervisors.Processes;
-using Microsoft.Win32.SafeHandles;
 
 namespace ActorHa.Drivers.Hypervisors;
 
@@ -68,7 +66,8 @@ internal sealed class HostPrerequisiteCheck
         for (var depth = 0; depth < MaxChainDepth; depth++)
         {
             if (!Path(path, depth == 0 ? null : $"the backing file {path}") || !mayHaveBacking) return;
-            (path, mayHaveBacking) = BackingOf(path!);
+            if (Qcow2Header.Of(path!) is not { } header) return;
+            (path, mayHaveBacking) = (header.Backing, !header.IsBackingRaw);
         }
     }
 
@@ -120,28 +119,6 @@ internal sealed class HostPrerequisiteCheck
         var isHex = text?.StartsWith("0x", StringComparison.OrdinalIgnoreCase) == true;
         var style = isHex ? NumberStyles.AllowHexSpecifier : NumberStyles.None;
         return long.TryParse(isHex ? text![2..] : text, style, CultureInfo.InvariantCulture, out var number) ? number : null;
-    }
-
-    /// <summary>
-    /// The backing file in a qcow2 header (QEMU's docs/interop/qcow2.txt), and whether that may have one of its own; null where there is
-    /// none, or none that is a file.
-    /// </summary>
-    private static (string? Path, bool MayHaveBacking) BackingOf(string image)
-    {
-        var descriptor = RootSquashFileAccess.Open(image, out _);
-        if (descriptor < 0) return (null, false);
-        using var file = new SafeFileHandle(descriptor, ownsHandle: true);
-        // The name and the extensions before it lie at the beginning of the first cluster.
-        var bytes = new byte[4096];
-        var header = bytes.AsSpan(0, (int)Math.Max(0, LinuxNative.Read(descriptor, bytes, bytes.Length)));
-        if (header.Length < 20 || !header.StartsWith((ReadOnlySpan<byte>)[(byte)'Q', (byte)'F', (byte)'I', 0xfb])) return (null, false);
-        var (at, length) = (BinaryPrimitives.ReadUInt64BigEndian(header[8..]), BinaryPrimitives.ReadUInt32BigEndian(header[16..]));
-        if (at == 0 || at > (ulong)header.Length) return (null, false);
-        if (length > header.Length - (int)at) return (null, false);
-        var name = Encoding.UTF8.GetString(header.Slice((int)at, (int)length));
-        if (name.Split('/')[0].Contains(':', StringComparison.Ordinal)) return (null, false);
-        ReadOnlySpan<byte> formatIsRaw = [0xe2, 0x79, 0x2a, 0xca, 0, 0, 0, 3, (byte)'r', (byte)'a', (byte)'w'];
-        return (System.IO.Path.Combine(System.IO.Path.GetDirectoryName(image)!, name), header[..(int)at].IndexOf(formatIsRaw) < 0);
     }
 
     [DllImport("libc", EntryPoint = "if_nametoindex")]

@@ -159,6 +159,9 @@ internal sealed class VmProcessMonitor : IVmProcessMonitor, IDisposable
     public bool IsProvidedAtStart(string path) => _storage.IsProvidedAtStart(path);
 
     /// <inheritdoc/>
+    public bool WasLeft(string disk) => _storage.WasLeft(disk);
+
+    /// <inheritdoc/>
     public WatchedVm? Watched(VmName vm) => LiveProcessesOf(vm).FirstOrDefault();
 
     /// <inheritdoc/>

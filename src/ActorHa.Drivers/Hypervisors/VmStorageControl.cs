@@ -30,6 +30,8 @@ internal sealed class VmStorageControl(HostBackends backends, HostStorage storag
 
     internal bool IsProvidedAtStart(string path) => storage.Authority is not null && storage.Lvm.IsInactive(path);
 
+    internal bool WasLeft(string disk) => storage.Authority?.WasLeft(disk) == true;
+
     internal Task<bool> IsSilentAsync(VmName vm, VmDefinition definition) => storage.IsSilentAsync(() => PartsOf(vm, definition));
 
     internal Task<StorageObstacle?> PrepareAsync(VmName vm, VmDefinition definition, CancellationToken cancel)

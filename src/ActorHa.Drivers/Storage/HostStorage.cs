@@ -42,6 +42,7 @@ internal sealed class HostStorage
         _kinds =
         [
             new DiskIdentities(system), Folders, Lvm, Drbd, new NfsStorage(system), new CephStorage(system), new Ext4Storage(system, Lvm),
+            new FirmwareStorage(system, Folders), new CachedPages(system),
         ];
     }
 

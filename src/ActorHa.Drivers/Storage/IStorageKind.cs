@@ -74,8 +74,8 @@ internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList
     /// <summary>Other files that its hypervisor opens, perhaps without a lock, and whether it uses the page cache for each.</summary>
     public IReadOnlyList<(string Path, bool IsCached)> UnlockedFiles { get; init; } = [];
 
-    /// <summary>Its files of UEFI variables. Each host may have its own, so they are not compared.</summary>
-    public IReadOnlyList<string> VariableStores { get; init; } = [];
+    /// <summary>Where its UEFI variables and its TPM's state are.</summary>
+    public IReadOnlyList<FirmwareState> Firmware { get; init; } = [];
 
     /// <summary>The folders that it gets from this host.</summary>
     public IReadOnlyList<HostFolder> Folders { get; init; } = [];
@@ -96,13 +96,20 @@ internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList
         [.. disks.Names.Where(name => name.StartsWith('/') && !name.Contains('{'))],
         disks.Names.Any(name => name.StartsWith("rbd:", StringComparison.Ordinal)) ? [.. images()] : []);
 
-    /// <summary>The same for a managed VM. Its variable store is not compared between hosts, but a dead host may hold it open.</summary>
+    /// <summary>The same for a managed VM. Its first start creates its variable store, so that is not among the paths.</summary>
     public static VmStorageParts Of(VmName vm, string driver, string definition, Func<IEnumerable<RbdImage>> images)
     {
         var stores = VmDisks.VariableStores(vm, driver, definition);
         var parts = Of(VmDisks.Of(vm, driver, definition).Except(stores), images);
-        return parts with { VariableStores = stores.Names, UnlockedFiles = [.. stores.Names.Select(store => (store, IsCached: true))] };
+        return parts.With(Of(stores, () => []).Paths.Select(FirmwareState.Variables));
     }
 
-    public bool IsEmpty => Paths.Count + Images.Count + Volumes.Count == 0;
+    /// <summary>Adds firmware state. It is opened through the page cache, so a dead host may hold it open.</summary>
+    public VmStorageParts With(IEnumerable<FirmwareState> states) => this with
+    {
+        Firmware = [.. Firmware, .. states],
+        UnlockedFiles = [.. UnlockedFiles, .. states.Select(state => (state.Path, IsCached: true))],
+    };
+
+    public bool IsEmpty => Paths.Count + Images.Count + Volumes.Count + Firmware.Count == 0;
 }

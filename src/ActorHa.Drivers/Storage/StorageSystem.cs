@@ -31,6 +31,9 @@ internal class StorageSystem
     /// <summary>A path without symbolic links; null if there is no such file.</summary>
     public virtual string? Resolve(string path) => RootSquashFileAccess.Resolve(path);
 
+    /// <summary>See <see cref="PageCache.Drop"/>.</summary>
+    public virtual void DropCachedPages(string device) => PageCache.Drop(device);
+
     /// <summary>The name of the block device at a path, as in /sys/class/block; null if it is none.</summary>
     public string? DeviceOf(string path) =>
         Resolve(path) is { } real && real.StartsWith("/dev/", StringComparison.Ordinal) ? KernelName(real) : null;

@@ -39,11 +39,16 @@ public sealed class DomainInventoryTests
         await agent.GuestAsync(name, guest => guest is null);
     }
 
-    [NeedsFact(Virsh.Programs, root: true)]
-    public async Task A_domain_with_the_vms_name_and_another_uuid_and_other_disks_is_left_alone()
+    [NeedsTheory(Virsh.Programs, root: true)]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    public async Task A_domain_with_the_vms_name_and_another_uuid_and_other_disks_is_left_alone(bool hasUuid, bool hasDisk)
     {
         await using var bench = new LibvirtBench();
-        var definition = Domain.Empty(Domain.Qcow2(bench.Image("own.qcow2")), $"<uuid>{Guid.NewGuid()}</uuid>");
+        var disk = hasDisk ? Domain.Qcow2(bench.Image("own.qcow2")) : "";
+        var definition = Domain.Empty(disk, hasUuid ? $"<uuid>{Guid.NewGuid()}</uuid>" : "");
         Define(bench, bench.Vm.Value, Guid.NewGuid(), Domain.Empty(Domain.Qcow2(bench.Image("other.qcow2"))));
         await bench.VirshAsync("autostart");
         await bench.VirshAsync("start");

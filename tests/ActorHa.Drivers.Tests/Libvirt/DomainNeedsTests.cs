@@ -50,6 +50,10 @@ public sealed class DomainNeedsTests
 
         var uefi = Domain.Empty().Replace("</os>", "<loader>/no/CODE.fd</loader><nvram>/no/vars/mail.fd</nvram></os>");
         Assert.Equal("/no/CODE.fd, the directory /no/vars", await agent.LacksAsync(bench.Vm, new VmDefinition("libvirt", uefi), None));
+        var passed = Domain.Empty(more: """
+            <commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'><arg value='-drive'/><arg value='file=/no/disk'/></commandline>
+            """);
+        Assert.Equal("/no/disk", await agent.LacksAsync(bench.Vm, new VmDefinition("libvirt", passed), None));
     }
 
     [NeedsFact(Virsh.Programs, root: true)]

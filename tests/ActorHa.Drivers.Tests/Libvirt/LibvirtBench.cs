@@ -9,13 +9,14 @@ namespace ActorHa.Drivers.Tests.Libvirt;
 
 /// <summary>A host with a libvirtd of its own, and agents that come and go on it.</summary>
 /// <param name="ownsImages">See <see cref="OwnLibvirtd"/>.</param>
-internal sealed class LibvirtBench(bool ownsImages = false) : IAsyncDisposable
+/// <param name="share">See there too.</param>
+internal sealed class LibvirtBench(bool ownsImages = false, string share = "") : IAsyncDisposable
 {
     private readonly List<HostHypervisor> _agents = [];
 
-    public OwnLibvirtd Daemon { get; } = new(ownsImages);
+    public OwnLibvirtd Daemon { get; } = new(ownsImages, share);
 
-    public VmName Vm { get; } = new($"t{Guid.NewGuid().ToString("n")[..10]}");
+    public VmName Vm { get; init; } = new($"t{Guid.NewGuid().ToString("n")[..10]}");
 
     public string RuntimeDirectory => Path.Combine(Daemon.Dir, "agent");
 

@@ -25,14 +25,23 @@ internal sealed class OwnLibvirtd : IAsyncDisposable
           mount --bind "$1/${place%%:*}" "${place#*:}" || exit 1
         done
         mount --bind "$2" /var/cache/libvirt || exit 1
+        for place in swtpm-log:/var/log/swtpm swtpm-ca:/var/lib/swtpm-localca; do
+          [ ! -d "${place#*:}" ] || mount -t tmpfs "${place%%:*}" "${place#*:}" || exit 1
+        done
+        for place in qemu/nvram swtpm; do
+          [ -z "$3" ] || { mkdir -p "$3/$place" "$1/lib/$place" && mount --bind "$3/$place" "/var/lib/libvirt/$place"; } || exit 1
+        done
         exec libvirtd --pid-file "$1/libvirtd.pid" </dev/null >>"$1/libvirtd.log" 2>&1
         """;
 
+    private readonly string _share;
     private Process? _process;
 
     /// <param name="ownsImages">As libvirt is installed: QEMU runs as another user, who is given the images while it runs.</param>
-    public OwnLibvirtd(bool ownsImages = false)
+    /// <param name="share">A folder in which several daemons keep UEFI variables and TPM state; empty = each has its own.</param>
+    public OwnLibvirtd(bool ownsImages = false, string share = "")
     {
+        _share = share;
         foreach (var folder in new[] { "etc", "run", "lib", "log" }) Directory.CreateDirectory(Path.Combine(Dir, folder));
         Directory.CreateDirectory(Cache);
         File.WriteAllText(Path.Combine(Dir, "etc", "libvirtd.conf"), $"host_uuid = \"{Guid.NewGuid()}\"\n");
@@ -40,6 +49,8 @@ internal sealed class OwnLibvirtd : IAsyncDisposable
         File.WriteAllText(Path.Combine(Dir, "etc", "qemu.conf"), $"""
             user = "{(ownsImages ? "libvirt-qemu" : "root")}"
             group = "{(ownsImages ? "libvirt-qemu" : "root")}"
+            swtpm_user = "root"
+            swtpm_group = "root"
             security_driver = "none"
             {(ownsImages ? "#" : "")}dynamic_ownership = 0
             remember_owner = 0
@@ -74,7 +85,8 @@ internal sealed class OwnLibvirtd : IAsyncDisposable
     {
         var socket = Path.Combine(Dir, "run", "libvirt-sock");
         File.Delete(socket);
-        _process = Process.Start("unshare", ["--mount", "--net", "--propagation=private", "setsid", "sh", "-c", Script, "sh", Dir, Cache]);
+        string[] script = ["sh", "-c", Script, "sh", Dir, Cache, _share];
+        _process = Process.Start("unshare", ["--mount", "--net", "--propagation=private", "setsid", .. script]);
         for (var since = Stopwatch.GetTimestamp(); !Accepts(socket); Thread.Sleep(10))
         {
             Assert.True(Runs, $"libvirtd has ended: {Log()}");

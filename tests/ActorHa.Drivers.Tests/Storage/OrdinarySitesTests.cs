@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Drivers.Storage;
 using ActorHa.Testing;
@@ -12,7 +11,7 @@ namespace ActorHa.Drivers.Tests.Storage;
 public sealed class OrdinarySitesTests : IDisposable
 {
     private const string Image = "/srv/vms/mail.img", Lun = "/dev/mapper/mail", Volume = "/dev/vms/mail";
-    private const string Store = "/var/lib/libvirt/qemu/nvram/mail_VARS.fd", InPool = "mail.img in the pool default";
+    private const string InPool = "mail.img in the pool default";
     private const string Nas = "nfs4 nas:/vms rw,addr=192.0.2.9", NewNas = "nfs4 new-nas:/tank/guests rw,addr=192.0.2.77";
     private const string FileDisk = $"<disk type='file'><source file='{Image}'/></disk>", Root = "1 0 8:1 / / rw - ext4 /dev/sda1 rw";
     private const string Fsid = "7:0";
@@ -231,37 +230,6 @@ public sealed class OrdinarySitesTests : IDisposable
     {
         _site = new(Image);
         await RunsAsync(Nas, "nfs4 nas:/vms rw,addr=198.51.100.9");
-        await FailsOverAsync();
-    }
-
-    [NeedsTheory("sh")]
-    [InlineData("")]
-    [InlineData($"-drive if=pflash,file={Store}")]
-    [InlineData($"-machine q35,pflash1=v -blockdev raw,node-name=v,file=f -blockdev file,node-name=f,filename={Store}")]
-    public async Task A_UEFI_guest_fails_over_whether_or_not_the_survivor_has_a_variable_store(string qemu)
-    {
-        await RunsAsync(Nas, Nas);
-        var arguments = JsonSerializer.Serialize($"-hda {Image} {qemu}".Split(' '));
-        if (qemu == "") _site.IsDomain(FileDisk, $"<nvram template='/usr/share/OVMF/OVMF_VARS_4M.fd'>{Store}</nvram>");
-        else _site.Disks = _ => VmStorageParts.Of(ScriptedHost.Vm, "qemu", arguments, () => []);
-        foreach (var host in new[] { _site.Owner, _site.Survivor })
-        {
-            host.Paths[Store] = NewFile();
-            await FailsOverAsync();
-        }
-    }
-
-    [NeedsFact("sh")]
-    public async Task A_survivor_without_the_share_of_the_variable_store_is_named_and_refused()
-    {
-        const string Folder = "/var/lib/libvirt/qemu/nvram";
-        const string Mounted = $"{Root}\n2 1 0:9 / {Folder} rw - nfs4 nas:/nvram rw,addr=192.0.2.9";
-        await RunsAsync("lun naa.6001", "lun naa.6001");
-        _site.IsDomain($"<disk type='block'><source dev='{Lun}'/></disk>", $"<nvram>{Store}</nvram>");
-        foreach (var host in new[] { _site.Owner, _site.Survivor }) host.Files["/etc/fstab"] = $"nas:/nvram {Folder} nfs hard,_netdev 0 0";
-        _site.Owner.Files["/proc/self/mountinfo"] = Mounted;
-        await DoesNotFailOverAsync();
-        _site.Survivor.Files["/proc/self/mountinfo"] = Mounted;
         await FailsOverAsync();
     }
 

@@ -35,6 +35,9 @@ internal sealed class ScriptedHost : StorageSystem, IStorageAuthority
 
     public Func<IReadOnlyList<StorageClient>> Dead { get; set; } = () => [];
 
+    /// <summary>The disks that VMs have left for others.</summary>
+    public HashSet<string> Left { get; } = [];
+
     public long Index => 7;
 
     public Policies Policies { get; set; } = new();
@@ -42,6 +45,11 @@ internal sealed class ScriptedHost : StorageSystem, IStorageAuthority
     public override string? Read(string path) => Files.GetValueOrDefault(path);
 
     public override string? Resolve(string path) => Paths.GetValueOrDefault(path);
+
+    /// <summary>Its devices' names may be those of this machine's.</summary>
+    public override void DropCachedPages(string device)
+    {
+    }
 
     public override bool IsEmptyFolder(string path) => !List(path).Any();
 
@@ -59,6 +67,8 @@ internal sealed class ScriptedHost : StorageSystem, IStorageAuthority
 
     public IReadOnlyList<StorageClient> Evictable(VmName vm) => Dead();
 
+    public bool WasLeft(string disk) => Left.Contains(disk);
+
     public Task<AnswerCommand> ClaimAsync(VmName vm, DiskFacts facts)
     {
         Steps.Add("claim");
@@ -72,6 +82,14 @@ internal sealed class ScriptedHost : StorageSystem, IStorageAuthority
     {
         Paths[path] = Paths[$"/dev/{name}"] = $"/dev/{name}";
         foreach (var (file, text) in files.Append(("dev", "1:1"))) Files[$"/sys/class/block/{name}/{file}"] = text;
+    }
+
+    /// <summary>Mounts a folder of the NFS server at the same path, on a local root file system.</summary>
+    public void HasShare(string folder)
+    {
+        var before = Files.GetValueOrDefault("/proc/self/mountinfo", "1 0 8:1 / / rw - ext4 /dev/sda1 rw");
+        Files["/proc/self/mountinfo"] = $"{before}\n2 1 0:9 / {folder} rw - nfs4 nas:{folder} rw,addr=192.0.2.9";
+        (Paths["/"], Paths[folder]) = ("/", folder);
     }
 
     public Task<DiskFacts> LookAsync(params string[] paths) => LookAsync(new VmStorageParts(paths, []));

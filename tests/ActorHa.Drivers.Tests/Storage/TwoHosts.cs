@@ -13,6 +13,13 @@ internal sealed class TwoHosts
     private ClusterState _state = ClusterState.Empty;
 
     public TwoHosts(params string[] sharedDevices)
+        : this(hasRun: true, sharedDevices)
+    {
+    }
+
+    /// <param name="hasRun">False for a stopped domain of the first host that has just been added.</param>
+    /// <param name="sharedDevices">The disks that an operator has declared shared.</param>
+    public TwoHosts(bool hasRun, params string[] sharedDevices)
     {
         var vm = new VmConfig(1, 64, true, [East, West], 3, TimeSpan.FromMinutes(10), TimeSpan.FromSeconds(30), "qemu", "[]");
         var config = ClusterConfig.None with
@@ -26,18 +33,25 @@ internal sealed class TwoHosts
             Enter(new AgentStarted(host, RunOf(host), "1"));
             Enter(new HostJoined(host, new(1), new(host.Value), [], ""), new HostAdmitted(host, new(1)));
         }
-        Enter(new VmAssigned(Mail, East, new(1), new(1)), new VmStarting(Mail, new(1), new(1), RunOf(East)), new VmActive(Mail, new(1), 7));
+        Event[] started =
+            [new VmAssigned(Mail, East, new(1), new(1)), new VmStarting(Mail, new(1), new(1), RunOf(East)), new VmActive(Mail, new(1), 7)];
+        Enter(hasRun ? started : [new VmWanted(Mail, false, "ann"), new VmOriginFound(Mail, new(East, Mail.Value, Autostart: false))]);
     }
 
     public ScriptedHost Owner { get; } = new();
 
     public ScriptedHost Survivor { get; } = new();
 
+    public ScriptedHost[] Hosts => [Owner, Survivor];
+
     /// <summary>What a host's hypervisor hands to its storage drivers.</summary>
     public Func<ScriptedHost, VmStorageParts> Disks { get; set; } = _ => VmStorageParts.None;
 
-    public void IsDomain(string disk, string os = "") => Disks = host => DomainStorage.StorageOf(
-        Mail, $"<domain type='kvm'><name>mail</name><os>{os}</os><devices>{disk}</devices></domain>", NameOf(host), host.Volumes);
+    public void IsDomain(string disk, string os = "") =>
+        HasDefinition($"<domain type='kvm'><name>mail</name><os>{os}</os><devices>{disk}</devices></domain>");
+
+    public void HasDefinition(string domain) =>
+        Disks = host => new DomainStorage(new(), NameOf(host)).StorageOf(Mail, domain, host.Volumes);
 
     /// <summary>Both hosts look and record. Returns what failover-would-fail would say about the disks; null = nothing.</summary>
     public async Task<string?> WarningAsync()

@@ -25,6 +25,9 @@ internal interface IVmProcessMonitor
     /// </summary>
     bool IsProvidedAtStart(string path) => false;
 
+    /// <summary>See <see cref="IStorageAuthority.WasLeft"/>.</summary>
+    bool WasLeft(string disk) => false;
+
     /// <summary>Kills a process and waits for its end; false where it does not end.</summary>
     Task<bool> KillAsync(WatchedVm vm);
 

@@ -18,7 +18,7 @@ internal sealed class DomainLifecycle(LibvirtContext libvirt, IVmProcessMonitor 
     private static readonly TimeSpan PressRetryInterval = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    private readonly DomainStarter _starter = new(libvirt.Options, libvirt.Host, libvirt.Permits, libvirt.Tracker);
+    private readonly DomainStarter _starter = new(libvirt, processes.WasLeft);
     private readonly DelegatedStart _starts = new(processes, libvirt.Options.StartTimeout);
     private readonly ConcurrentDictionary<VmName, SingleFlightWorker<string?>> _held = new();
 

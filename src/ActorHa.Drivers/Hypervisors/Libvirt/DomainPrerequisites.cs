@@ -1,4 +1,5 @@
 using System.Xml.Linq;
+using ActorHa.Configuration;
 using ActorHa.Drivers.Storage.Folders;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
@@ -24,6 +25,7 @@ internal sealed class DomainPrerequisites(HostPrerequisiteCheck needs, Func<Libv
         if (Of(domain, "type") == "kvm") needs.Path("/dev/kvm");
         foreach (var part in domain.Elements("os").Elements()) Firmware(part);
         foreach (var device in domain.Elements("devices").Elements().Where(device => !DomainDisks.IsOptional(device))) Device(device);
+        foreach (var disk in QemuDisks.Of(LibvirtDomain.Of(domain).PassedArguments)) needs.Image(disk.File, mayHaveBacking: false);
         foreach (var secret in domain.Elements("devices").Descendants()) Secret(secret);
         foreach (var missing in DomainResources.Missing(domain, new HostResources(""))) needs.Lack(missing);
     }

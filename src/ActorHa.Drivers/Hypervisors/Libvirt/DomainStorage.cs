@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Storage;
+using ActorHa.Drivers.Storage.Folders;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
@@ -11,15 +12,17 @@ internal sealed class DomainStorage(LibvirtOptions options, MemberName self)
     /// <summary>Where libvirt last said that each volume of a pool is; null = this host does not have it.</summary>
     private readonly ConcurrentDictionary<string, string?> _volumePaths = new();
 
-    internal VmStorageParts StorageOf(VmName vm, string definition) => StorageOf(vm, definition, self, _volumePaths) with { KeyOf = KeyOf };
+    internal VmStorageParts StorageOf(VmName vm, string definition) => StorageOf(vm, definition, _volumePaths) with { KeyOf = KeyOf };
 
     /// <summary>A domain's disks on a host whose pools have their volumes at these paths.</summary>
-    internal static VmStorageParts StorageOf(VmName vm, string definition, MemberName host, IReadOnlyDictionary<string, string?> paths)
+    internal VmStorageParts StorageOf(VmName vm, string definition, IReadOnlyDictionary<string, string?> paths)
     {
-        var domain = DomainXmlBuilder.Read(definition, vm, host, Epoch.None);
-        var parts = VmStorageParts.Of(vm, "libvirt", definition, () => RbdImage.InDomain(domain));
+        var domain = DomainXmlBuilder.Read(definition, vm, self, Epoch.None);
+        var read = LibvirtDomain.Of(domain);
+        IEnumerable<RbdImage> Images() => RbdImage.InDomain(domain).Concat(RbdImage.InArguments(read.PassedArguments));
+        var parts = VmStorageParts.Of(vm, "libvirt", definition, Images).With([.. OtherFirmwareState(read)]);
         // QEMU reaches the volumes of a Ceph or Gluster pool through the network, and they have no path on the host.
-        var volumes = LibvirtDomain.Of(domain).PoolVolumes()
+        var volumes = read.PoolVolumes()
             .Select(volume => (volume.Disk, Path: paths.GetValueOrDefault(volume.Disk)))
             .Where(volume => volume.Path is null or ['/', ..])
             .ToList();
@@ -37,6 +40,14 @@ internal sealed class DomainStorage(LibvirtOptions options, MemberName self)
         if (volumes.Count == 0) return;
         using var connection = LibvirtConnection.Open(options.Uri);
         foreach (var (disk, pool, volume) in volumes) _volumePaths[disk] = connection.Volume(pool, volume).Path;
+    }
+
+    /// <summary>The state that is not among the definition's disks, because libvirt chooses its place unless it is told.</summary>
+    private IEnumerable<FirmwareState> OtherFirmwareState(LibvirtDomain domain)
+    {
+        if (domain.HasUnnamedVariableStore) yield return FirmwareState.Variables(options.VariablesDirectory);
+        foreach (var tpm in LibvirtDomain.EmulatedTpms(domain.Element))
+            yield return FirmwareState.Tpm((string?)tpm.Element("source")?.Attribute("path") ?? $"{options.TpmDirectory}/{domain.Uuid}");
     }
 
     private string? KeyOf(RbdImage image)

@@ -71,15 +71,6 @@ internal sealed class DomainVmMap
     /// <summary>Whether the VM's definition has a UUID.</summary>
     internal bool HasUuid(VmName vm) => _known.GetValueOrDefault(vm).Id is not null;
 
-    /// <summary>The VM's disks if its definition has another UUID, and no VM has this one; else null.</summary>
-    internal DiskSet? DisksIfOtherUuid(VmName vm, Guid uuid)
-    {
-        if (_known.GetValueOrDefault(vm) is not (var definition, { } own) || own == uuid || VmOf(uuid) is not null) return null;
-        var disks = VmDisks.Of(vm, new VmConfig(0, 0, false, [], 0, default, default, "libvirt", definition));
-        // A name with a placeholder cannot be compared.
-        return disks.IsEmpty || disks.Names.Any(disk => disk.Contains('{', StringComparison.Ordinal)) ? null : disks;
-    }
-
     /// <summary>Assigns one of libvirt's processes to its VM.</summary>
     internal VmProcess Claim(VmProcess process, IReadOnlyList<string> arguments)
     {

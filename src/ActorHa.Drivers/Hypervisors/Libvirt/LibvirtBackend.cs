@@ -19,7 +19,6 @@ internal sealed class LibvirtBackend : IHypervisorBackend
     private readonly DomainFileInventory _files;
     private readonly DomainDescriber _describer;
     private readonly DomainGuestChecks _checks;
-    private readonly DomainStorage _storage;
 
     /// <summary>Every VM that has had this driver since the agent started.</summary>
     private readonly ConcurrentDictionary<VmName, bool> _ours = new();
@@ -38,7 +37,6 @@ internal sealed class LibvirtBackend : IHypervisorBackend
         _files = new(options, Driver);
         _describer = new(_libvirt);
         _checks = new(options, _libvirt.Client);
-        _storage = new(options, host);
     }
 
     /// <inheritdoc/>
@@ -194,10 +192,10 @@ internal sealed class LibvirtBackend : IHypervisorBackend
     public Task<bool> ResumeAfterIoErrorAsync(WatchedVm vm, CancellationToken cancel) => _checks.ResumeAfterIoErrorAsync(vm, cancel);
 
     /// <inheritdoc/>
-    public VmStorageParts StorageOf(VmName vm, string definition) => _storage.StorageOf(vm, definition);
+    public VmStorageParts StorageOf(VmName vm, string definition) => _libvirt.Storage.StorageOf(vm, definition);
 
     /// <inheritdoc/>
-    public void LocateDisks(VmName vm, string definition) => _storage.LocateDisks(vm, definition);
+    public void LocateDisks(VmName vm, string definition) => _libvirt.Storage.LocateDisks(vm, definition);
 
     /// <inheritdoc/>
     public LiveDisks? DisksOf(VmName vm) => _libvirt.Tracker.Of(vm)?.Disks;

@@ -17,7 +17,8 @@ internal sealed class LibvirtContext : IDisposable
         ExitReasons = new(options.ShutdownTimeout);
         Client = new(options.Uri, onEvent);
         Tracker = new(new DomainTrackingContext(host, options.RuntimeDirectory, runtimeDirectory, Client, publish));
-        Namesakes = new(options, Ids);
+        Storage = new(options, host);
+        Namesakes = new(options, host, Ids);
         Migrated = new(options.LogDirectory, hookFolder);
         Definitions = new(options, host, Ids, Namesakes, Tracker);
         HookStarts = new(hookFolder, options, Client, Ids);
@@ -37,6 +38,8 @@ internal sealed class LibvirtContext : IDisposable
     internal LibvirtClient Client { get; }
 
     internal DomainStatusTracker Tracker { get; }
+
+    internal DomainStorage Storage { get; }
 
     internal DomainNameConflicts Namesakes { get; }
 

@@ -51,6 +51,12 @@ public sealed record LibvirtOptions
     /// <summary>Where <c>virsh managedsave</c> saves memory.</summary>
     internal string SaveDirectory { get; init; } = "/var/lib/libvirt/qemu/save";
 
+    /// <summary>Where libvirt creates the UEFI variables of a domain that names no file for them.</summary>
+    internal string VariablesDirectory => IsSession ? $"{DefinitionDirectory}/nvram" : "/var/lib/libvirt/qemu/nvram";
+
+    /// <summary>Where libvirt keeps the state of emulated TPMs, in a folder for each domain's UUID.</summary>
+    internal string TpmDirectory => IsSession ? $"{DefinitionDirectory}/swtpm" : "/var/lib/libvirt/swtpm";
+
     /// <summary>The Unix socket at which the daemon listens: the one that <see cref="Uri"/> names, or else its default.</summary>
     internal string Socket
     {

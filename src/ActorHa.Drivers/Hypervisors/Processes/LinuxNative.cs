@@ -79,6 +79,9 @@ internal static class LinuxNative
     [DllImport("libc", EntryPoint = "read", SetLastError = true)]
     internal static extern nint Read(int fd, [Out] byte[] buffer, nint count);
 
+    [DllImport("libc", EntryPoint = "pread", SetLastError = true)]
+    internal static extern nint ReadAt(int fd, [Out] byte[] buffer, nint count, long offset);
+
     [DllImport("libc", EntryPoint = "write", SetLastError = true)]
     internal static extern nint Write(int fd, byte[] buffer, nint count);
 
@@ -104,6 +107,11 @@ internal static class LinuxNative
 
     [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
     internal static extern int Fsync(int fd);
+
+    internal const int DontNeed = 4;
+
+    [DllImport("libc", EntryPoint = "posix_fadvise")]
+    internal static extern int Advise(int fd, long offset, long length, int advice);
 
     [DllImport("libc", EntryPoint = "poll", SetLastError = true)]
     internal static extern int Poll([In, Out] PollFd[] fds, nuint count, int milliseconds);

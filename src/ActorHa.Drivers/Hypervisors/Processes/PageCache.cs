@@ -36,6 +36,15 @@ internal static class PageCache
         return null;
     }
 
+    /// <summary>Drops a block device's clean pages. One that cannot be opened is left to the start, which then says why.</summary>
+    internal static void Drop(string device)
+    {
+        var fd = RootSquashFileAccess.Open(device, out _);
+        if (fd < 0) return;
+        _ = LinuxNative.Advise(fd, offset: 0, length: 0, LinuxNative.DontNeed);
+        _ = LinuxNative.Close(fd);
+    }
+
     /// <summary>Whether a path under /dev is a block device. Others are not even opened: opening a watchdog arms it.</summary>
     internal static bool IsDisk(string path)
     {

@@ -12,7 +12,7 @@ internal static class RootSquashFileAccess
 {
     internal const int NotPermitted = 1, NoEntry = 2, NoAccess = 13, NoDirectory = 20;
 
-    private const int CurrentDirectory = -100;
+    private const int CurrentDirectory = -100, AskServer = 0x2000;
     private const uint BasicFields = 0x7ff, InodeField = 0x100, BirthField = 0x800;
     private const int TypeBits = 0xf000, RegularFile = 0x8000, BlockDevice = 0x6000;
     private const int Invalid = 22, SetFlags = 4, MaxPath = 4096;
@@ -71,6 +71,22 @@ internal static class RootSquashFileAccess
             BlockDevice => new(status.Device, Inode: null),
             _ => null,
         };
+    }
+
+    /// <summary>When a file was last written to, by the clock of its server, which is asked; null if it cannot be seen.</summary>
+    internal static Int128? WrittenAt(string path)
+    {
+        var status = default(Status);
+        if (Call(path, () => Statx(CurrentDirectory, path, AskServer, BasicFields, out status), out _) != 0) return null;
+        return (Int128)status.WrittenSeconds * 1_000_000_000 + status.WrittenNanoseconds;
+    }
+
+    /// <summary>The names in a folder that do not begin with a dot; none if it cannot be read.</summary>
+    internal static IEnumerable<string> List(string folder)
+    {
+        List<(string Name, long Inode)>? entries = null;
+        Call(folder, () => (entries = NativeDirectory.List(folder)) is null ? -1 : 0, out _);
+        return entries?.Select(entry => entry.Name) ?? [];
     }
 
     /// <summary>The user ID of a file's owner; null if it cannot be seen.</summary>
@@ -171,6 +187,12 @@ internal static class RootSquashFileAccess
 
         [FieldOffset(88)]
         public uint BirthNanoseconds;
+
+        [FieldOffset(112)]
+        public long WrittenSeconds;
+
+        [FieldOffset(120)]
+        public uint WrittenNanoseconds;
 
         /// <summary>The major and minor number of a device node.</summary>
         [FieldOffset(128)]

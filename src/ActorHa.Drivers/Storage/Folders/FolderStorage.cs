@@ -36,9 +36,15 @@ internal sealed class FolderStorage(StorageSystem system) : IStorageKind
     /// <remarks>The files on Proxmox VE's own NFS and SMB storages do not count, because it mounts those when it starts a guest.</remarks>
     public string? Unmounted(VmStorageParts vm) => Unmounted(
         vm,
-        [.. vm.Paths, .. vm.VariableStores, .. vm.OfHypervisor.Select(disk => disk.Path), .. vm.Folders.Select(folder => folder.Path)]);
+        [
+            .. vm.Paths,
+            .. vm.Firmware.Select(state => state.Path),
+            .. vm.OfHypervisor.Select(disk => disk.Path),
+            .. vm.Folders.Select(folder => folder.Path),
+        ]);
 
-    private string? Unmounted(VmStorageParts vm, List<string> paths)
+    /// <summary>The same for these paths alone.</summary>
+    public string? Unmounted(VmStorageParts vm, List<string> paths)
     {
         if (paths.Count == 0) return null;
         var named = vm.MountPoints.Concat(InFstab()).Concat(InUnits());
