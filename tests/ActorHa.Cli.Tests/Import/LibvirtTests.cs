@@ -157,9 +157,9 @@ public sealed class LibvirtTests : IDisposable
     [InlineData("<os firmware='bios'>", false)]
     public async Task Uefi_variables_are_among_the_needs(string os, bool isSaid)
     {
-        var (_, text, error) = await bench.Import("libvirt", bench.File("mail.xml", Mail.Replace("<os>", os, StringComparison.Ordinal)));
+        var (_, _, error) = await bench.Import("libvirt", bench.File("mail.xml", Mail.Replace("<os>", os, StringComparison.Ordinal)));
         Assert.Equal(isSaid, error.Contains("the bridge br0, its UEFI variables on shared storage", StringComparison.Ordinal));
-        Assert.Equal(os.Contains("/OVMF"), text.Contains(", /usr/share/OVMF/"));
+        Assert.Equal(os.Contains("/OVMF"), error.Contains(", /usr/share/OVMF/"));
     }
 
     [Fact]

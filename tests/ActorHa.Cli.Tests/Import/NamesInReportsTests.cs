@@ -24,8 +24,8 @@ public sealed class NamesInReportsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("<disk type='volume'><source pool='images' volume='mail.qcow2'/></disk>", "mail.qcow2 is opened without cache")]
-    [InlineData("<disk type='vhostvdpa'><source/><target dev='vdb'/></disk>", "its disk vdb is opened without cache")]
+    [InlineData("<disk type='volume'><driver cache='unsafe'/><source pool='images' volume='mail.qcow2'/></disk>", "mail.qcow2 has cache")]
+    [InlineData("<disk type='vhostvdpa'><driver cache='unsafe'/><source/><target dev='vdb'/></disk>", "its disk vdb has cache")]
     [InlineData("<disk type='nvme'><source type='pci'/><target dev='vdc'/></disk>", "passed through to it (vdc)")]
     public async Task Each_disk_is_named(string disk, string said)
     {
