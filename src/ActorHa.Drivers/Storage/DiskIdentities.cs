@@ -29,6 +29,9 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
             if (identity is null && NeedsIdentity(real)) facts = facts.With(new(path, "has no ID that would tell it from a copy", null));
             facts = facts.With(DoubtByFileSystem(path, real));
         }
+        // The journal follows the disks of a guest that runs.
+        if (vm.Pid == 0) facts = facts.With(vm.NewerImage);
+
         foreach (var (name, path) in vm.OfHypervisor)
         {
             var real = system.Resolve(path);

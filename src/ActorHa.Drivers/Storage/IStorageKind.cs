@@ -77,6 +77,9 @@ internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList
     /// <summary>Where its UEFI variables and its TPM's state are.</summary>
     public IReadOnlyList<FirmwareState> Firmware { get; init; } = [];
 
+    /// <summary>A newer image that only this host's hypervisor knows of while the VM is stopped; null = none.</summary>
+    public DiskDoubt? NewerImage { get; init; }
+
     /// <summary>The folders that it gets from this host.</summary>
     public IReadOnlyList<HostFolder> Folders { get; init; } = [];
 

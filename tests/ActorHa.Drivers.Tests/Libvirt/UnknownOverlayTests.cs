@@ -36,6 +36,30 @@ public sealed class UnknownOverlayTests
         await west.StartAsync(agent, 7, definition.Replace(image, overlay));
     }
 
+    [NeedsFact(Virsh.Programs, root: true)]
+    public async Task A_stopped_domain_with_an_overlay_in_another_folder_is_tied_to_its_host()
+    {
+        await using var east = new LibvirtBench { Vm = ScriptedHost.Vm };
+        var (image, overlay) = (east.Image("mail.qcow2"), Path.Combine(east.Daemon.Dir, "log", "mail.nightly"));
+        var definition = Domain.Empty(Domain.Qcow2(image)).Replace("as-it-was-called", east.Vm.Value);
+        await File.WriteAllTextAsync(Path.Combine(east.Daemon.Dir, "domain.xml"), definition);
+        await east.Daemon.VirshAsync("define", Path.Combine(east.Daemon.Dir, "domain.xml"));
+
+        var site = new TwoHosts();
+        site.HasDefinition(definition, east.Daemon.Options.DefinitionDirectory);
+        foreach (var host in site.Hosts)
+        {
+            host.HasShare(east.Daemon.Dir);
+            host.Paths[image] = image;
+        }
+
+        site.Stop();
+        Assert.Null(await site.WarningAsync());
+        await east.VirshAsync("snapshot-create-as", "nightly", "--disk-only", "--diskspec", $"vda,file={overlay}");
+        Assert.Contains($"{overlay} is a snapshot's overlay that only east knows", await site.WarningAsync());
+        Assert.Contains("run virsh start mail there", await site.RefusalAsync(site.Survivor));
+    }
+
     [NeedsFact($"{Virsh.Programs} qemu-io", root: true)]
     public async Task What_a_block_commit_leaves_behind_holds_up_no_start()
     {

@@ -50,8 +50,13 @@ internal sealed class TwoHosts
     public void IsDomain(string disk, string os = "") =>
         HasDefinition($"<domain type='kvm'><name>mail</name><os>{os}</os><devices>{disk}</devices></domain>");
 
-    public void HasDefinition(string domain) =>
-        Disks = host => new DomainStorage(new(), NameOf(host)).StorageOf(Mail, domain, host.Volumes);
+    /// <param name="domain">The cluster's definition.</param>
+    /// <param name="ownersDefinitions">The folder in which the first host's libvirt keeps its own.</param>
+    public void HasDefinition(string domain, string ownersDefinitions = "/nowhere") => Disks = host =>
+    {
+        var options = new LibvirtOptions { DefinitionDirectory = host == Owner ? ownersDefinitions : "/nowhere" };
+        return new DomainStorage(options, NameOf(host), new()).StorageOf(Mail, domain, host.Volumes);
+    };
 
     /// <summary>Both hosts look and record. Returns what failover-would-fail would say about the disks; null = nothing.</summary>
     public async Task<string?> WarningAsync()

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Xml.Linq;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Storage;
@@ -7,7 +8,7 @@ using ActorHa.Drivers.Storage.Folders;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>Describes a domain's disks to the storage drivers.</summary>
-internal sealed class DomainStorage(LibvirtOptions options, MemberName self)
+internal sealed class DomainStorage(LibvirtOptions options, MemberName self, DomainVmMap ids)
 {
     /// <summary>Where libvirt last said that each volume of a pool is; null = this host does not have it.</summary>
     private readonly ConcurrentDictionary<string, string?> _volumePaths = new();
@@ -30,6 +31,7 @@ internal sealed class DomainStorage(LibvirtOptions options, MemberName self)
         {
             Paths = [.. parts.Paths.Union(volumes.Select(volume => volume.Path).OfType<string>())],
             Volumes = volumes,
+            NewerImage = OverlayOfStoppedDomain(ids.LastName(vm), domain),
             Folders = [.. DomainPrerequisites.Folders(domain)],
         };
     }
@@ -41,6 +43,12 @@ internal sealed class DomainStorage(LibvirtOptions options, MemberName self)
         using var connection = LibvirtConnection.Open(options.Uri);
         foreach (var (disk, pool, volume) in volumes) _volumePaths[disk] = connection.Volume(pool, volume).Path;
     }
+
+    /// <summary>A snapshot of a stopped domain changes only libvirt's own definition, so the guest must start here next.</summary>
+    private DiskDoubt? OverlayOfStoppedDomain(string name, XElement domain) =>
+        DomainFileInventory.Defined(options, name) is { } kept && Qcow2Overlays.Over(domain, kept.Element) is { } overlay
+            ? new(overlay, $"is a snapshot's overlay that only {self} knows", $"run virsh start {name} there")
+            : null;
 
     /// <summary>The state that is not among the definition's disks, because libvirt chooses its place unless it is told.</summary>
     private IEnumerable<FirmwareState> OtherFirmwareState(LibvirtDomain domain)

@@ -17,7 +17,7 @@ internal sealed class LibvirtContext : IDisposable
         ExitReasons = new(options.ShutdownTimeout);
         Client = new(options.Uri, onEvent);
         Tracker = new(new DomainTrackingContext(host, options.RuntimeDirectory, runtimeDirectory, Client, publish));
-        Storage = new(options, host);
+        Storage = new(options, host, Ids);
         Namesakes = new(options, host, Ids);
         Migrated = new(options.LogDirectory, hookFolder);
         Definitions = new(options, host, Ids, Namesakes, Tracker);
