@@ -3,6 +3,7 @@ using ActorHa.Agent.Composition;
 using ActorHa.Agent.History;
 using ActorHa.Agent.Heartbeats;
 using ActorHa.Agent.Quorum;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports;
 using ActorHa.Ports.Api;
@@ -73,7 +74,7 @@ public sealed class StatusBuilder(
         var isStarting = IsStarting;
         if (readModel.Now is not { } now) return Unread() with { Starting = isStarting };
         var (s, v) = (now.State, now.View);
-        var waits = now.Refusals.Where(r => !r.Alarm).Select(r => new RefusalDto(r.Subject, r.Because));
+        var waits = now.Refusals.Where(r => !r.Alarm).Select(r => new RefusalDto(r.Subject, SecretOptions.WithoutDiskLogins(r.Because)));
         var vms = new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.All.Select(WithPause);
         var exclusion = Exclusion.Of(now, WhyExcluded(), IsRevoked());
         var reached = Reached();
@@ -89,7 +90,7 @@ public sealed class StatusBuilder(
             Lineage: now.Head.Lineage,
             Index: now.Head.Index,
             ConfigNumber: s.ConfigNumber,
-            Maintenance: s.Maintenance is { } m ? new MaintenanceDto(true, readModel.EndOf(m)) : new MaintenanceDto(false),
+            Maintenance: MaintenanceOf(s, v),
             Alarms: [.. alarms(now)],
             Refusals: [.. waits, .. history?.Refusals(now.Head.Index) ?? []],
             Members: [.. members.All],
@@ -119,6 +120,13 @@ public sealed class StatusBuilder(
 
     private static LinkDto Link(LinkPath path, LinkView links) =>
         new(path.Link, path.Peer.Value, path.IsHeard, InUse: links.Routes.GetValueOrDefault(path.Peer, LinkConfig.Main) == path.Link);
+
+    private MaintenanceDto MaintenanceOf(ClusterState s, View v)
+    {
+        if (s.Maintenance is not { } maintenance) return new(false);
+        List<string> armed = [.. WatchdogProtection.ArmedAndRunning(s, v).Select(host => host.Value)];
+        return new(true, readModel.EndOf(maintenance)) { ArmedHosts = armed.Count > 0 ? armed : null };
+    }
 
     private StatusDto Unread() =>
         new(who.Cluster, who.Name.Value, Role, false, WhyExcluded() ?? "the journal has not been read yet",

@@ -56,14 +56,17 @@ public sealed class AdoptionTests
             .ThenRecords<VmAdopted>(s => s.Vm == Wiki);
     }
 
-    [Fact]
-    public void A_second_copy_beside_the_guest_is_a_stray_and_not_its_only_copy()
+    /// <summary>The guest was adopted with pid 7, which is the newer of the two if both ran when it was added.</summary>
+    [Theory]
+    [InlineData(8)]
+    [InlineData(7)]
+    public void A_second_copy_beside_the_guest_is_a_stray_and_not_its_only_copy(int pid)
     {
         var c = Configured().As(A).Sees(Wiki, VmCondition.Running);
         c.Settle();
-        c.Sees(Wiki, seen => seen with { Pid = 8, Activity = seen.Activity with { SecondCopy = 8 } })
+        c.Sees(Wiki, seen => seen with { Pid = pid, Activity = seen.Activity with { SecondCopy = pid } })
             .Decides()
-            .ThenRecords<VmStrayFound>(stray => stray.Pid == 8);
+            .ThenRecords<VmStrayFound>(stray => stray.Pid == pid);
     }
 
     /// <summary>It carries no epoch, as before: by its number it is known to be the one that was taken over.</summary>
