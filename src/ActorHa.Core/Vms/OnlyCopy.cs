@@ -14,6 +14,7 @@ internal static class OnlyCopy
     {
         var (vm, state, seen, owned) = found;
         if (found.Config is not { } config || seen.Activity.IsInert == true || IsBeingKilled(s, v, found)) return false;
+        if (seen.IsSecondCopy) return false;
         if (state.Outside is not null && !OutsideRules.IsTheOneThatLeft(found)) return false;
 
         var hasProcessElsewhere = !owned && s.PhaseOf(vm) is VmPhase.Active or VmPhase.Stopping;
@@ -37,6 +38,7 @@ internal static class OnlyCopy
     {
         var (vm, state, seen, owned) = found;
         if (state.Search is not { } search || found.Config is null || IsBeingKilled(s, v, found)) return false;
+        if (seen.IsSecondCopy) return false;
         if (MigrationRules.IsLeftOver(v, found)) return false;
         if (s.IsOwned(vm) && !owned) return !RunsAtItsOwner(state, search);
 

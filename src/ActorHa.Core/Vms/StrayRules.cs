@@ -49,6 +49,6 @@ internal static class StrayRules
         return null;
     }
 
-    /// <summary>Permission to run: owned by this boot of this host, under this epoch.</summary>
-    private static bool MayRun(VmState state, VmObservation seen, bool owned) => owned && seen.Epoch == state.Epoch;
+    /// <summary>Permission to run: owned by this boot of this host, under this epoch, and as its only process here.</summary>
+    private static bool MayRun(VmState state, VmObservation seen, bool owned) => owned && seen.Epoch == state.Epoch && !seen.IsSecondCopy;
 }

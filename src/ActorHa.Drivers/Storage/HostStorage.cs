@@ -43,7 +43,7 @@ internal sealed class HostStorage
         _kinds =
         [
             identities, new HypervisorVolumes(identities, Lvm), Folders, Lvm, Drbd, new NfsStorage(system), new CephStorage(system),
-            new Ext4Storage(system, Lvm),
+            new Ext4Storage(system, Lvm), new FirmwareStorage(system, Folders), new CachedPages(system),
         ];
     }
 

@@ -55,6 +55,19 @@ public sealed class AdoptionTests
         Assert.Contains(c.Settle(), e => e is VmAdopted { Pid: 8 });
     }
 
+    /// <summary>The guest was adopted with pid 7, which is the newer of the two if both ran when it was added.</summary>
+    [Theory]
+    [InlineData(8)]
+    [InlineData(7)]
+    public void A_second_copy_beside_the_guest_is_a_stray_and_not_its_only_copy(int pid)
+    {
+        var c = Configured().As(A).Sees(Wiki, VmCondition.Running);
+        c.Settle();
+        c.Sees(Wiki, seen => seen with { Pid = pid, Activity = seen.Activity with { SecondCopy = pid } })
+            .Decides()
+            .ThenRecords<VmStrayFound>(stray => stray.Pid == pid);
+    }
+
     /// <summary>It carries no epoch, as before: by its number it is known to be the one that was taken over.</summary>
     [Fact]
     public void An_adopted_vm_keeps_running_when_the_journal_is_restored()
