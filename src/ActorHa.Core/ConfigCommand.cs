@@ -41,7 +41,8 @@ internal static class ConfigCommand
         var unsent = UnsentWritesRules.Leave(s, v, c.Config);
         var notes = string.Concat(c.Notes.Select(note => $"; {note}"));
         var stopped = NewGuests.StoppedAmong(s, v, c);
-        if (stopped.Except(c.KeepStopped).ToList() is [_, ..] unasked) notes += $"; not started: {PlainText.Short(string.Join(", ", unasked))}";
+        if (stopped.Except(c.KeepStopped).ToList() is [_, ..] unasked)
+            notes += $"; not started: {PlainText.Short(string.Join(", ", unasked))}";
         return Decision.Record(
             "config apply",
             $"{c.Operator} applied configuration {number}{notes}{released}{unsent.Note}{disks.Notes}{mode}{guests}",

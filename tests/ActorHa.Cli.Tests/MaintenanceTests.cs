@@ -13,7 +13,8 @@ public sealed class MaintenanceTests
         var answers = new Queue<StatusDto>([Samples.Well, on with { Maintenance = new(true) { ArmedHosts = ["applejack"] } }, on]);
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers[$"POST {ApiContract.Maintenance}"] = new CommandResult(true, "done", on.Index);
-        agent.Answers["GET /status"] = new Func<HttpContext, Task>(call => call.Response.WriteAsJsonAsync(answers.Dequeue(), ApiContract.Json));
+        agent.Answers["GET /status"] =
+            new Func<HttpContext, Task>(call => call.Response.WriteAsJsonAsync(answers.Dequeue(), ApiContract.Json));
 
         var (code, _, _) = await Run.Plain(agent, "maintenance", "on");
 

@@ -77,7 +77,8 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
             // A lack must be seen twice in a row, because a backup may delete its overlay just before the journal records that.
             var isConfirmed = missing.Length > 0 && before is { Missing.Length: > 0 };
             var needs = hypervisor.UncheckedNeeds(vm);
-            _results[vm] = new(definition, missing, isConfirmed, time.GetTimestamp()) { IsRefusedStart = refused.Length > 0, Needs = needs };
+            var result = new Result(definition, missing, isConfirmed, time.GetTimestamp());
+            _results[vm] = result with { IsRefusedStart = refused.Length > 0, Needs = needs };
             if (isConfirmed || before is { IsConfirmed: true } || needs != (before?.Needs ?? "")) Publish();
         }
     }

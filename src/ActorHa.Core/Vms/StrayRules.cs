@@ -3,7 +3,7 @@ namespace ActorHa.Core;
 /// <summary>Finds VM processes that run without permission.</summary>
 internal static class StrayRules
 {
-    /// <summary>A process runs here without permission: unless it may be the only copy, it is recorded, then stopped (CASES.md, 44).</summary>
+    /// <summary>A process without permission is recorded and then stopped, unless it may be the only copy (CASES.md, 44).</summary>
     public static Decision? StopStray(ClusterState s, View v, Refusals no)
     {
         // Until a host has reported after a restore, any of its processes may be legitimate.

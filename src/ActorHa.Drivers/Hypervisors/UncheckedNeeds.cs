@@ -1,5 +1,4 @@
 using System.Xml.Linq;
-using ActorHa.Configuration.Proxmox;
 using ActorHa.Drivers.Hypervisors.Proxmox;
 
 namespace ActorHa.Drivers.Hypervisors;
@@ -18,7 +17,7 @@ internal static class UncheckedNeeds
         return vlans.Concat(Named(
             ("what its args name", Has("args")),
             ("its machine type's revision", file.NextValue("machine")?.Contains("+pve", StringComparison.Ordinal) == true),
-            ("Hyper-V's CPU flags", new ProxmoxValue(file.NextValue("cpu") ?? "")["flags"]?.Contains("+hv", StringComparison.Ordinal) == true),
+            ("Hyper-V's CPU flags", file.NextValue("cpu")?.Contains("+hv", StringComparison.Ordinal) == true),
             (Numa, file.Next("numa").Any(node => node.Value["hostnodes"] is not null)),
             (HugePages, Has("hugepages")),
             (Iommu, file.Next("hostpci").Any()),
@@ -44,7 +43,7 @@ internal static class UncheckedNeeds
             ("its control group", domain.Element("resource")?.Element("partition")?.Value is not (null or "/machine")),
             (Confidential, domain.Element("launchSecurity") is not null)));
 
-        bool HasDevice(string name, string type) => devices.Exists(device => device.Name == name && device.Attribute("type")?.Value == type);
+        bool HasDevice(string name, string type) => devices.Exists(one => one.Name == name && one.Attribute("type")?.Value == type);
     }
 
     /// <summary>Those of a plain QEMU's arguments.</summary>

@@ -12,6 +12,7 @@ namespace ActorHa.Drivers.Tests.Qemu;
 
 /// <summary>Which of the QEMU processes with a guest's name are that guest.</summary>
 [Collection("vms of this host")]
+#pragma warning disable CA1001 // xunit's IAsyncLifetime disposes of the bench.
 [Trait("Needs", "root")]
 [UnsupportedOSPlatform("windows")]
 public sealed class ProcessOwnershipTests : IAsyncLifetime

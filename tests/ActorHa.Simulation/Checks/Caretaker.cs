@@ -167,7 +167,7 @@ internal sealed class Caretaker(WorldModel world, Plan plan, HealedSite site)
     }
 
     private static bool IsLeftToAPerson(SimMember host, VmName vm) =>
-        host.Mind?.Refusals.Any(r => r.Subject == vm.Value && r.Because.Contains("shut it down yourself", StringComparison.Ordinal)) == true;
+        (host.Mind?.Refusals ?? []).Any(r => r.Subject == vm.Value && r.Because.Contains("down yourself", StringComparison.Ordinal));
 
     private bool HasAlarm(string name, VmName vm) => site.Told.Any(r => r.Subject == vm.Value && r.Kind?.Name() == name);
 

@@ -32,7 +32,8 @@ internal sealed class ChosenCopyAudit(WorldModel world) : GuaranteeAudit(world, 
 
     internal override void OnEntry(ClusterState before, SimMember by, JournalEntry entry)
     {
-        if (entry.Command == "use copy") Choose(before, entry);
+        var givesUpOnlyMemory = entry.Events is [VmMemoryOutdated, ..];
+        if (entry.Command == "use copy" && !givesUpOnlyMemory) Choose(before, entry);
         foreach (var applied in entry.Events.OfType<ConfigurationApplied>())
             foreach (var (vm, choice) in _choices.ToList())
             {

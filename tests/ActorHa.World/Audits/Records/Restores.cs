@@ -31,7 +31,9 @@ internal sealed class Restores(WorldModel world) : AuditPart(world)
             case HostReported report:
                 foreach (var process in World.ProcessesIn(report)) Executes(process.Vm);
                 break;
-            case VmAdopted adopted when World.Member(adopted.Host).Hypervisor.ProcessOf(adopted.Vm) is not null: Executes(adopted.Vm); break;
+            case VmAdopted adopted when World.Member(adopted.Host).Hypervisor.ProcessOf(adopted.Vm) is not null:
+                Executes(adopted.Vm);
+                break;
         }
     }
 }

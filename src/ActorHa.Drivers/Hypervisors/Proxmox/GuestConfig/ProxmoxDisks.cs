@@ -69,7 +69,8 @@ internal static class ProxmoxDisks
             var storage = storages.GetValueOrDefault(drive.Storage ?? "");
             var name = NameOf(drive);
             var path = storage is { HasFiles: true } ? $"{storage.FolderOf("images")}/{name.Split(':', 2)[1]}" : DeviceOf(drive, storage);
-            if (path is not null) yield return new(name, path, IsMountedAtStart: storage is { HasFiles: true, Type: not ("dir" or "btrfs") });
+            var isMountedAtStart = storage is { HasFiles: true, Type: not ("dir" or "btrfs") };
+            if (path is not null) yield return new(name, path, isMountedAtStart);
         }
     }
 
