@@ -49,7 +49,6 @@ public sealed class ExemptionStoryTests
         [Exemption.CopyIsSecondWriter] = "a stopped VM is started by hand on the disk of an unmanaged guest",
         [Exemption.CopyMayNotBeAlone] = "a VM that may have left the cluster is started by hand",
         [Exemption.Preempted] = "preemptible",
-        [Exemption.RestartOfStray] = "a failed guest is replaced by hand while its restart is pending",
         [Exemption.CopyAnswersProbes] = "a second copy with a dead service answers the probes of a healthy guest",
         [Exemption.TaskBetweenScans] = "short tasks silence a guest between two scans",
         [Exemption.LostBridge] = "nobody reaches the only monitored guest of a host",

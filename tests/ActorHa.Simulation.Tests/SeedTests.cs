@@ -28,6 +28,9 @@ public sealed class SeedTests
     [InlineData(94000011)] // a running guest is added while another VM waits for its disk under a second name
     [InlineData(1051)] // a running VM is given another VM's disk, while a third waits for its old one under a second name
     [InlineData(1951)] // a group leaves a host one by one, and a strict rule keeps an awaited VM from following
+    [InlineData(108100146)] // a guest is migrated out of the cluster and back, and its first host is lost in between
+    [InlineData(108101060)] // the start on a chosen DRBD copy fails
+    [InlineData(152)] // an operator gives up saved memory
     public void A_seed_of_any_size_has_no_finding(int seed) => Assert.Null(Run.Play(Plan.Of(seed)).Breach);
 
     [Fact]

@@ -64,7 +64,6 @@ public sealed class Exemption
     public static Exemption CopyIsSecondWriter { get; } = new(Stops);
     public static Exemption CopyMayNotBeAlone { get; } = new(Stops);
     public static Exemption Preempted { get; } = new(Stops);
-    public static Exemption RestartOfStray { get; } = new(Stops);
     public static Exemption CopyAnswersProbes { get; } = new(Stops);
     public static Exemption TaskBetweenScans { get; } = new(Stops);
     public static Exemption LostBridge { get; } = new(Stops);

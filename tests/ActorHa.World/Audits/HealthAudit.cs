@@ -74,7 +74,6 @@ internal sealed class HealthAudit(WorldModel world) : GuaranteeAudit(world, "I9"
         }
         if (config.Action == HealthAction.Notify) Breach($"{vm} is restarted, and should only have raised an alarm");
         if (host.Machine.Processes.Find(process => process.Vm == vm) is not { Guest: { WasSick: false } guest }) return;
-        if (Exempt(Exemption.RestartOfStray, s.Vm(vm).Stray?.Host == host.Name)) return;
         if (Exempt(Exemption.CopyAnswersProbes, World.Hosts.Any(other => other != host && HasFailingCopy(other, vm)))) return;
         if (Exempt(Exemption.TaskBetweenScans, Now - guest.SilencedUnseenAt < World.Cadence.Look && !host.Hypervisor.HasTask(vm))) return;
         var hasGuestAgent = config.Probes.Values.Any(probe => probe.Kind == ProbeKind.GuestAgent);
