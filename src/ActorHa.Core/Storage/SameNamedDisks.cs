@@ -20,7 +20,9 @@ internal static class SameNamedDisks
     {
         var state = s.Vm(vm);
         if (state is not { Pin: null, Replication: null }) return [];
-        var exact = facts.Identities.Where(disk => disk.IsExact).Select(disk => new UnrecordedDisk(disk.Name, IsThere: true, disk.Id));
+        // Proxmox VE gives a new volume a name that its storage does not have yet. A failover does not wait for that volume's record.
+        var named = s.Config.Vms[vm].Capabilities.IsDefinedInJournal ? facts.Identities : [];
+        var exact = named.Where(disk => disk.IsExact).Select(disk => new UnrecordedDisk(disk.Name, IsThere: true, disk.Id));
         var anonymous = facts.Doubts.Where(disk => disk.Remedy is null).Select(disk => disk.Name)
             .Except(s.Config.Vms[vm].SharedDevices)
             .Select(name => new UnrecordedDisk(name, IsThere: true, Id: null));

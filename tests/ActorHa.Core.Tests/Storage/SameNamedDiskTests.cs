@@ -21,6 +21,11 @@ public sealed class SameNamedDiskTests
     [Fact]
     public void It_waits_for_the_other_hosts_look() => Claims(Site()).ThenNothing("waits until rainbowdash has looked");
 
+    /// <summary>A host of 0.8.0 records no such volume, and any host may be lost just after a disk was added.</summary>
+    [Fact]
+    public void A_volume_of_Proxmox_waits_for_no_lost_host() =>
+        Claims(SiteOf("proxmox").Lost(B).As(A)).ThenRecords<VmStorageRecorded>();
+
     [Fact]
     public void It_starts_on_a_disk_that_both_hosts_reach() =>
         Claims(Site().And(OtherHostReports(isThere: true, "LVM-1"))).ThenRecords<VmStorageRecorded>();
