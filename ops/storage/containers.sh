@@ -149,7 +149,7 @@ container_trials() {
   await "the NFS client of uefi" history_has 'uefi has 1 storage client'
   pull_under_containers
   step "with clear-mmp"
-  on witness '{ actorha config show; echo cluster.policies.clear-mmp = yes; } >new.conf; actorha config apply new.conf --yes'
+  on applejack '{ actorha config show; echo cluster.policies.clear-mmp = yes; } >new.conf; actorha config apply new.conf --yes'
   for clients in 'nfs has 2' 'lvm has 1'; do await "the clients" history_has "$clients storage client"; done
   pull_under_containers
   on rainbowdash 'test "$(journalctl -u actorha-agent | grep -c "was evicted from [a-z]*:")" = 2'

@@ -73,7 +73,7 @@ internal sealed class DrbdTrials(StorageLab lab)
         await lab.AwaitAsync("the guest's end", async () => (await lab.VmAsync(Vm)).State != VmState.Active);
         lab.Say(await lab.AwaitAlarmAsync($"{Vm} waits", "--use-copy-on"));
         Expect(!lab.Referee.HasWrittenSince(Vm, killed), "the guest was started on one of two diverged copies");
-        await lab.ActorHaAsync($"vm start {Vm} --use-copy-on {chosen}");
+        await lab.OnAsync(chosen, $"actorha vm start {Vm} --use-copy-on {chosen}");
         await lab.AwaitWritesAsync();
         Expect(await lab.HostOfAsync(Vm) == chosen, $"the guest has not started on {chosen}");
         await lab.OnAsync(old, "drbdadm disconnect vm 2>/dev/null; drbdadm secondary vm; drbdadm connect --discard-my-data vm");

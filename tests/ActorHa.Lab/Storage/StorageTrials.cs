@@ -100,11 +100,11 @@ internal sealed class StorageTrials(StorageLab lab)
               "-machine", "q35,accel=tcg", "-m", "32", "-nodefaults", "-display", "none", "-drive", "file=/root/local.img,format=raw" ] }
             """;
         foreach (var each in new[] { host, Other(host) }) await lab.OnAsync(each, "truncate -s 1M /root/local.img");
-        await lab.OnAsync("witness", $"{{ actorha config show; echo '{vm}'; }} >local.conf; actorha config apply --yes local.conf");
+        await lab.OnAsync(host, $"{{ actorha config show; echo '{vm}'; }} >local.conf; actorha config apply --yes local.conf");
         await lab.AwaitAlarmAsync("waits for a person", "--use-copy-on");
         await lab.ActorHaAsync("vm stop local");
         await lab.AwaitAsync("its stop", async () => (await lab.VmAsync("local")).State == VmState.Stopped);
-        await lab.ActorHaAsync($"vm start local --use-copy-on {host}");
+        await lab.OnAsync(host, $"actorha vm start local --use-copy-on {host}");
         await lab.AwaitAsync("its start", async () => (await lab.VmAsync("local")).State == VmState.Active);
         await lab.AwaitAlarmAsync("another disk of the same name");
         var refusal = await lab.OnAsync("witness", $"! actorha vm move --offline local {Other(host)} 2>&1");
