@@ -14,7 +14,7 @@ internal static class AdoptionRules
         foreach (var found in s.Derived.Seen(v))
         {
             if (!IsAlone(s, v, found)) continue;
-            if (WhyNot(v, found) is { } why) Warn(s, v, found, why, no);
+            if (WhyNotAdoptable(v, found) is { } why) Warn(s, v, found, why, no);
             else return Record(s, v, found);
         }
         return null;
@@ -30,7 +30,7 @@ internal static class AdoptionRules
         return owned || !s.IsOwned(vm);
     }
 
-    private static string? WhyNot(View v, in SeenVm found)
+    private static string? WhyNotAdoptable(View v, in SeenVm found)
     {
         var lacksMonitor = !found.Config!.HasOtherStarters && found.Seen.Epoch is null;
         if (lacksMonitor) return "ActorHa has no monitor of this QEMU";

@@ -89,10 +89,8 @@ public sealed class HostWatcherActorTests
     {
         await using var hypervisor = new Stuck();
         using var stage = new ActorTestBed(new FakeTimeProvider());
-        var (quorum, supervisor) = (stage.CreateTestProbe("quorum"), stage.CreateTestProbe("supervisor"));
-        var watcher = stage.Start(Props.Create(() => new HostWatcherActor(OpenGate.For(hypervisor), quorum, new ListLogger())), "host");
-        watcher.Tell(new SubscribeVmSupervisor(Mail, supervisor));
-        await Searched(hypervisor, 1);
+        var supervisor = stage.CreateTestProbe("supervisor");
+        await StartWatcher(stage, hypervisor, supervisor);
 
         hypervisor.Notice(new VmNotice(Mail, new Epoch(3), 77, VmNoticeKind.DisksChanged, ""));
         await supervisor.NextAsync<VmTick>();
@@ -105,16 +103,24 @@ public sealed class HostWatcherActorTests
     {
         await using var hypervisor = new Stuck();
         using var stage = new ActorTestBed(new FakeTimeProvider());
-        var (quorum, supervisor) = (stage.CreateTestProbe("quorum"), stage.CreateTestProbe("supervisor"));
-        var watcher = stage.Start(Props.Create(() => new HostWatcherActor(OpenGate.For(hypervisor), quorum, new ListLogger())), "host");
-        watcher.Tell(new SubscribeVmSupervisor(Mail, supervisor));
-        await Searched(hypervisor, 1);
+        var supervisor = stage.CreateTestProbe("supervisor");
+        var watcher = await StartWatcher(stage, hypervisor, supervisor);
 
         watcher.Tell(new VmScanCompleted([new(Mail, new Epoch(3), 77), new(Mail, new Epoch(3), 78)], default)
         {
             Activities = new Dictionary<VmName, VmActivity> { [Mail] = new() { SecondCopy = 78 } },
         });
         Assert.True(await supervisor.NextAsync<VmScanned>() is { Pid: 78, Epoch: null });
+    }
+
+    /// <summary>Starts a watcher that reports to the supervisor, and waits until its first search has begun.</summary>
+    private static async Task<IActorRef> StartWatcher(ActorTestBed stage, Stuck hypervisor, IActorRef supervisor)
+    {
+        var quorum = stage.CreateTestProbe("quorum");
+        var watcher = stage.Start(Props.Create(() => new HostWatcherActor(OpenGate.For(hypervisor), quorum, new ListLogger())), "host");
+        watcher.Tell(new SubscribeVmSupervisor(Mail, supervisor));
+        await Searched(hypervisor, 1);
+        return watcher;
     }
 
     private static async Task Searched(Stuck hypervisor, int times) =>
