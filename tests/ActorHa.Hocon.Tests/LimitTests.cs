@@ -67,17 +67,24 @@ public sealed class LimitTests
             var unwritten = Assert.Single(HoconDocument.Load(pipe).Errors).ToString();
             Assert.Contains("it is a pipe into which nobody writes", unwritten, StringComparison.Ordinal);
             Assert.Contains(" is a folder", Assert.Single(HoconDocument.Load(folder.FullName).Errors).ToString(), StringComparison.Ordinal);
-            // With a writer it is a file like others. Another one: at the first somebody still waits, and would take the writer's text.
-            pipe = Path.Combine(folder.FullName, "written");
-            System.Diagnostics.Process.Start("mkfifo", [pipe]).WaitForExit();
-            var writing = Task.Run(() => File.WriteAllText(pipe, "a = 1"));
-            Assert.Empty(HoconDocument.Load(pipe).Errors);
-            writing.Wait();
         }
         finally
         {
             folder.Delete(true);
         }
+    }
+
+    [Testing.NeedsFact]
+    public void The_pipe_of_a_shell_is_read_like_a_file()
+    {
+        var pipe = new System.IO.Pipes.AnonymousPipeServerStream();
+        using var readEnd = pipe.ClientSafePipeHandle;
+        var path = $"/dev/fd/{pipe.GetClientHandleAsString()}";
+        using (pipe) pipe.Write("a = 1"u8);
+
+        var document = HoconDocument.Load(path);
+        Assert.Empty(document.Errors);
+        Assert.Equal("a", Assert.Single(document.Root.Fields).Key);
     }
 
     /// <summary>Whatever stands in them: files are read within their bounds, and what is read whole means the same written out.</summary>

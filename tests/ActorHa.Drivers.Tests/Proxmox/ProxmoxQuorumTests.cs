@@ -37,7 +37,7 @@ public sealed class ProxmoxQuorumTests
         await StartAsync(agent, home, 8);
         await StartAsync(agent, vm, 8);
         await Bench.UntilAsync(() => cluster.StandsOn("hostb", vm.Id));
-        Assert.Contains("every other host is proven off: running pvecm expected 1\n", cluster.Said, StringComparison.Ordinal);
+        Assert.Contains("Proxmox has no quorum, and every other host is proven off: running pvecm expected 1", cluster.Said.Split('\n'));
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
