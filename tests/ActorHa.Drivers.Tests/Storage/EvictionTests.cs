@@ -37,6 +37,18 @@ public sealed class EvictionTests
     }
 
     [Theory]
+    [InlineData("""["nas-cli", "-p", "hunter2"]""")]
+    [InlineData("""["nas-cli", "--password=hunter2"]""")]
+    public async Task The_error_of_the_command_does_not_repeat_its_arguments(string command)
+    {
+        _host.Policies = new() { NfsCommand = command };
+        _host.Outputs["nas-cli"] = null;
+        _host.Error = "the login with hunter2 has failed";
+        var delay = (await _host.LookAsync(Image)).Delay;
+        Assert.Contains("the login with *** has failed", $"{delay}", StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(2, "0x1a", "ssh root@192.0.2.9 expire 0x1a, claim")]
     [InlineData(1, "0x1a", "claim")]
     [InlineData(2, "0x1a; reboot", "claim")]

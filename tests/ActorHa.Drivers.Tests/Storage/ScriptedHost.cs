@@ -56,13 +56,16 @@ internal sealed class ScriptedHost : StorageSystem, IStorageAuthority
     public override IEnumerable<string> List(string folder) => Files.Keys
         .Where(file => file.StartsWith($"{folder}/", StringComparison.Ordinal)).Select(file => file[(folder.Length + 1)..].Split('/')[0]);
 
+    /// <summary>What a program that fails prints.</summary>
+    public string Error { get; set; } = "refused";
+
     public override ProgramResult Run(TimeSpan timeout, string[] words, params (string Name, string Value)[] variables)
     {
         var line = string.Join(' ', words);
         Steps.Add(line);
         Variables = string.Join(' ', variables.Select(variable => $"{variable.Name}={variable.Value}"));
         var output = Outputs.Where(one => line.StartsWith(one.Key, StringComparison.Ordinal)).Select(one => one.Value).FirstOrDefault("");
-        return output is null ? new(1, "", "refused") : new(0, output, "");
+        return output is null ? new(1, "", Error) : new(0, output, "");
     }
 
     public IReadOnlyList<StorageClient> Evictable(VmName vm) => Dead();

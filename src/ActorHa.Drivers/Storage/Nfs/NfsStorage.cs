@@ -1,7 +1,9 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Drivers.Fencing.FenceAgent;
 
 namespace ActorHa.Drivers.Storage.Nfs;
 
@@ -80,10 +82,14 @@ internal sealed partial class NfsStorage(StorageSystem system) : IStorageKind
 
     private bool IsOwnName(string name) => name.Split(' ', '/')[^1] == system.Read("/proc/sys/kernel/hostname");
 
+    /// <summary>A program's error may repeat its arguments. Any of them may be a secret, and the error goes into the journal.</summary>
     private string Run(string command, IPEndPoint server, params string[] more)
     {
-        var words = JsonSerializer.Deserialize<string[]>(command)!;
-        return system.Ask(Timeout, [.. words.Select(word => word.Replace("{server}", $"{server.Address}")), .. more]);
+        string[] words = [.. JsonSerializer.Deserialize<string[]>(command)!.Select(word => word.Replace("{server}", $"{server.Address}"))];
+        var result = system.Run(Timeout, [.. words, .. more]);
+        var arguments = words[1..];
+        var redactor = new SecretRedactor([.. arguments, .. SecretOptions.InCommand(arguments).Select(secret => secret.Value)]);
+        return StorageSystem.Checked(words[0], result with { Errors = redactor.Clean(result.Errors) });
     }
 
     /// <summary>The allowed form of a client ID. It is strict because SSH passes the ID to a shell.</summary>
