@@ -1,4 +1,6 @@
 using System.Xml.Linq;
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Proxmox;
 
 namespace ActorHa.Drivers.Hypervisors;
@@ -16,6 +18,7 @@ internal static class UncheckedNeeds
         var vlans = cards.Select(card => card["tag"]).OfType<string>().Distinct().Select(tag => $"VLAN {tag} on the switch");
         return vlans.Concat(Named(
             ("what its args name", Has("args")),
+            ("support for its distribution", file.Kind != ProxmoxGuestKind.Vm && file.NextValue("ostype") is not (null or "unmanaged")),
             ("its machine type's revision", file.NextValue("machine")?.Contains("+pve", StringComparison.Ordinal) == true),
             ("Hyper-V's CPU flags", file.NextValue("cpu")?.Contains("+hv", StringComparison.Ordinal) == true),
             (Numa, file.Next("numa").Any(node => node.Value["hostnodes"] is not null)),
@@ -37,6 +40,7 @@ internal static class UncheckedNeeds
         return vlans.Concat(Named(
             (Servers, HasDevice("disk", "network")),
             ("its sockets", HasDevice("disk", "vhostuser") || HasDevice("interface", "vhostuser")),
+            ("the values of its secrets", devices.Descendants().Any(part => part.Name == "secret" || part.Attribute("secret") is not null)),
             ("its security label", domain.Elements("seclabel").Any(label => label.Attribute("type")?.Value == "static")),
             (Numa, domain.Element("numatune") is not null),
             (Iommu, HasDevice("hostdev", "pci") || HasDevice("interface", "hostdev")),
@@ -44,6 +48,15 @@ internal static class UncheckedNeeds
             (Confidential, domain.Element("launchSecurity") is not null)));
 
         bool HasDevice(string name, string type) => devices.Exists(one => one.Name == name && one.Attribute("type")?.Value == type);
+    }
+
+    /// <summary>Those of a QEMU's images. Whether libvirt may give another's file to QEMU's account depends on its server.</summary>
+    public static IEnumerable<string> OfImages(IEnumerable<string> paths, uint? account)
+    {
+        return Named(("permission to write its images", account is not (null or 0) && paths.Any(IsAnothersFile)));
+
+        bool IsAnothersFile(string path) =>
+            RootSquashFileAccess.Look(path, out var isRegular) == 0 && isRegular && RootSquashFileAccess.UserOf(path) != account;
     }
 
     /// <summary>Those of a plain QEMU's arguments.</summary>

@@ -173,6 +173,15 @@ public sealed class PrerequisitesTests : IDisposable
     public void A_need_that_cannot_be_checked_is_named(string line, string needs) =>
         Assert.Equal(needs, string.Join(", ", Hypervisors.UncheckedNeeds.Of(Read(line))));
 
+    [Theory]
+    [InlineData("debian", "support for its distribution")]
+    [InlineData("unmanaged", "")]
+    public void A_containers_distribution_is_named_if_proxmox_sets_it_up(string type, string needs)
+    {
+        var file = new VmFile(new MemberName("hosta"), $"ostype: {type}") { Kind = ProxmoxGuestKind.Container };
+        Assert.Equal(needs, string.Join(", ", Hypervisors.UncheckedNeeds.Of(file)));
+    }
+
     [Fact]
     public void Each_shared_volume_of_one_writer_is_identified()
     {

@@ -213,7 +213,10 @@ internal sealed class LibvirtBackend : IHypervisorBackend
 
     /// <inheritdoc/>
     public IEnumerable<string> UncheckedNeedsOf(VmName vm, string definition) =>
-        UncheckedNeeds.Of(DomainXmlBuilder.Read(definition, vm, _libvirt.Host, Epoch.None));
+    [
+        .. UncheckedNeeds.Of(DomainXmlBuilder.Read(definition, vm, _libvirt.Host, Epoch.None)),
+        .. UncheckedNeeds.OfImages(StorageOf(vm, definition).Paths, Account),
+    ];
 
     /// <inheritdoc/>
     public string Lacks(VmName vm, string definition)
