@@ -115,6 +115,7 @@ public readonly record struct NewestData(bool? IsThere, string Reason)
     private static NewestData OfDevices(ClusterState s, VmName vm, MemberName host, CopyReport report)
     {
         var used = s.Vm(vm).Storage!;
+        if (TwiceDefinedVms.WhyUnknown(s, vm, used) is { } why) return Unknown(why);
         var other = report.OtherThan.IsEmpty ? null : used.Identities.FirstOrDefault(disk => report.OtherThan.Has(disk.Id));
         if (used.Host == host)
             return other is null || used.IsAccepted ? Yes : No($"{other.Name} on {host} is no longer the disk that it was ({other.Id})");

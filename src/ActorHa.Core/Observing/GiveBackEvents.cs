@@ -6,7 +6,12 @@ namespace ActorHa.Core;
 /// <param name="Host">The host that had its definition.</param>
 /// <param name="Name">What the hypervisor calls it.</param>
 /// <param name="Autostart">Whether it started with that host.</param>
-public sealed record VmOrigin(MemberName Host, string Name, bool Autostart);
+public sealed record VmOrigin(MemberName Host, string Name, bool Autostart)
+{
+    /// <summary>Another host that had a definition too, before the VM ran in the cluster. See <see cref="TwiceDefinedVms"/>.</summary>
+    [Since("0.9.0")]
+    public MemberName? AlsoOn { get; init; }
+}
 
 /// <summary>A VM that has gone back to its hypervisor.</summary>
 /// <param name="Host">The one host that keeps its definition.</param>

@@ -29,8 +29,8 @@ public static class GiveBackRules
         {
             if (told.IsDefinedAgain && IsDue(s, vm, v.Self))
                 return Decision.Record("give-back", $"{vm} is defined in the hypervisor of {v.Self} again", new VmDefinedAgain(vm, v.Self));
-            if (told.Origin is not { } origin || !s.Config.Vms.ContainsKey(vm)) continue;
-            if (s.Vm(vm).Origin is { } known && (known.Autostart || !origin.Autostart)) continue;
+            if (told.Origin is not { } own || !s.Config.Vms.ContainsKey(vm)) continue;
+            if (TwiceDefinedVms.NextOrigin(s, vm, own) is not { } origin) continue;
             if ((found ??= []).Count < MaxPerEntry) found.Add(new(vm, origin));
         }
         if (found is null) return null;

@@ -63,6 +63,35 @@ public sealed class FirmwareStateTests
     }
 
     [NeedsFact]
+    public async Task A_stopped_domain_that_both_hosts_had_starts_only_where_an_operator_says()
+    {
+        var site = Site(new(hasRun: false) { IsDefinedOnBoth = true }, Uefi);
+        foreach (var host in site.Hosts) host.Paths[Store] = Store;
+        await site.WarningAsync();
+        Assert.All(site.Hosts, host => Assert.Contains("--use-copy-on HOST", site.ObstacleOn(host), StringComparison.Ordinal));
+
+        site.UseCopyOn(site.Survivor);
+        await site.WarningAsync();
+        Assert.Null(site.ObstacleOn(site.Survivor));
+        Assert.Null(await site.RefusalAsync(site.Survivor));
+        Assert.NotNull(site.ObstacleOn(site.Owner));
+    }
+
+    [NeedsFact]
+    public async Task A_stopped_domain_that_both_hosts_had_needs_no_operator_if_its_state_is_shared()
+    {
+        var site = Site(new(hasRun: false) { IsDefinedOnBoth = true }, Uefi);
+        foreach (var host in site.Hosts)
+        {
+            host.Paths[Store] = Store;
+            host.HasShare(Variables);
+        }
+
+        await FailsOverAsync(site);
+        Assert.Null(site.ObstacleOn(site.Owner));
+    }
+
+    [NeedsFact]
     public async Task An_operator_can_let_it_fail_over_with_other_variables()
     {
         var site = Site(new(Store), Uefi);

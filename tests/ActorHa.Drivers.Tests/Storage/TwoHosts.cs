@@ -44,6 +44,9 @@ internal sealed class TwoHosts
 
     public ScriptedHost[] Hosts => [Owner, Survivor];
 
+    /// <summary>Whether the second host's hypervisor had a definition of the domain too.</summary>
+    public bool IsDefinedOnBoth { get; init; }
+
     /// <summary>What a host's hypervisor hands to its storage drivers.</summary>
     public Func<ScriptedHost, VmStorageParts> Disks { get; set; } = _ => VmStorageParts.None;
 
@@ -65,6 +68,9 @@ internal sealed class TwoHosts
         var view = await LookAsync(Survivor);
         return NewestData.Of(_state, Mail, West) is { IsYes: false } data ? data.Reason : DiskClaims.Lacks(_state, view, Mail);
     }
+
+    /// <summary>Why a host would not get the VM; null = it would.</summary>
+    public string? ObstacleOn(ScriptedHost host) => NewestData.Of(_state, Mail, NameOf(host)) is { IsYes: false } data ? data.Reason : null;
 
     /// <summary>An operator stops the VM.</summary>
     public void Stop() => Enter(new VmWanted(Mail, false, "ann"), new VmReleased(Mail, new(1), false));
@@ -99,6 +105,8 @@ internal sealed class TwoHosts
     private async Task<View> LookAsync(ScriptedHost host)
     {
         var view = ViewOf(host) with { Storage = ImmutableSortedDictionary<VmName, DiskFacts>.Empty.Add(Mail, await FactsAsync(host)) };
+        var described = new VmDescription(Mail, 0, null, "") { Origin = new(view.Self, Mail.Value, Autostart: false) };
+        if (IsDefinedOnBoth) view = view with { Described = view.Described.Add(Mail, described) };
         if (_state.Owns(view.Self, Mail))
             view = view with { Vms = view.Vms.Add(Mail, new(VmCondition.Running, new(1), Order: 0, Pid: 7, "", Since: default)) };
         for (var entries = 0; ClusterDecider.Decide(_state, view).Next is { } next; entries++)
