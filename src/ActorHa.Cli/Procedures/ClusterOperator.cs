@@ -126,8 +126,7 @@ internal sealed class ClusterOperator(CommandContext call)
     public static bool IsOnItsWay(VmDto vm) => vm is { Move: not null } or { State: VmState.Assigned or VmState.Starting };
 
     /// <summary>Whether a host cannot be fenced by a device until its first fence level has been drilled.</summary>
-    public static bool NeedsFirstDrill(MemberDto host) =>
-        host.Protection is { Ready: false, Levels: [{ AwaitsDrill: true }, ..], ProvenAgeMs: not null };
+    public static bool NeedsFirstDrill(MemberDto host) => host.Protection is { Ready: false, Levels: [{ AwaitsDrill: true }, ..] };
 
     private async Task<string?> WhyNotReadyAsync(StatusDto status, IReadOnlyList<string> undrilled)
     {

@@ -71,14 +71,17 @@ internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget
         return this with { IsReplicated = isReplicated };
     }
 
-    /// <summary>A member that has just joined does not know yet whether a slow device lacks only its drill.</summary>
+    /// <summary>
+    /// Just after a join, nobody knows yet whether a slow device lacks only its drill. A witness learns that from the journal, because it
+    /// checks no device by default.
+    /// </summary>
     private static string? WhyUnchecked(StatusDto status)
     {
         var host = status.Members.FirstOrDefault(member => member.Verdict == "alive" && IsUnchecked(member.Protection));
         return host is null ? null : $"the fence device of {host.Name} has passed no check yet: {host.Protection!.Detail}";
 
         static bool IsUnchecked(ProtectionDto? protection) =>
-            protection is { Ready: false, ProvenAgeMs: null, Levels.Count: > 0, Watchdog: not { IsOnlyFence: true } };
+            protection is { Ready: false, ProvenAgeMs: null, Levels: [{ AwaitsDrill: false }, ..], Watchdog: not { IsOnlyFence: true } };
     }
 
     public IEnumerable<string> Describe()

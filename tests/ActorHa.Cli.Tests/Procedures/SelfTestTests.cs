@@ -125,16 +125,16 @@ public sealed class SelfTestTests
     }
 
     [Fact]
-    public async Task The_first_check_of_a_slow_plug_is_awaited()
+    public async Task A_witness_that_checks_no_device_awaits_a_hosts_first_check_of_a_slow_plug()
     {
         await using var site = await ScriptedSite.StartAsync();
         var host = site.Members["rainbowdash"];
-        var waiting = new ProtectionDto(false, "no drill", 0) { Levels = [NewOutlet] };
+        var waiting = new ProtectionDto(false, "no drill", AgeMs: null) { Levels = [NewOutlet with { AwaitsDrill = false }] };
         site.Members[host.Name] = host with { Protection = waiting };
         var answers = 0;
         site.AfterStatus = () =>
         {
-            if (++answers == 3) site.Members[host.Name] = host with { Protection = waiting with { ProvenAgeMs = 0 } };
+            if (++answers == 3) site.Members[host.Name] = host with { Protection = waiting with { Levels = [NewOutlet] } };
         };
         site.Vms.Clear();
 
