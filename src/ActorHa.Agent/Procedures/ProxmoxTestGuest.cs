@@ -74,7 +74,9 @@ public sealed partial class ProxmoxTestGuest(MemberName self, ProxmoxSettings pr
 
         foreach (var (number, target) in hosts().Where(host => host != self).Index())
             LocalProgramRunner.Text(BesideQm("pvesr"), "create-local-job", $"{id}-{number}", target.Value, "--schedule", Schedule);
-        return $"{keys}, max-data-loss = {MaxDataLoss}";
+
+        // The test is of the replica, and its drill keeps the old host off until the guest has started there.
+        return $"{keys}, max-data-loss = {MaxDataLoss}, wait-for-host = 0s";
     }
 
     /// <inheritdoc/>

@@ -58,6 +58,8 @@ public sealed class ZfsSelfTestTests(SparseZfsSite site, ITestOutputHelper outpu
         var passed = await ResultAsync(code: 0);
         var cut = Regex.Match(passed, @"fence rainbowdash .* [1-9]\d* \(\d+ s; stated: \d+ s\) +0 +passed .*");
         Assert.True(cut.Success, passed);
+        var log = await File.ReadAllTextAsync(Path.Combine(Site.Paths.Logs(A), "agent.log"));
+        Assert.DoesNotContain("to boot with all its writes", log, StringComparison.Ordinal);
         Report(cut.Value);
         await AssertCleanAsync();
 
