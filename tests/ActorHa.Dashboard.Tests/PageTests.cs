@@ -60,6 +60,24 @@ public sealed class PageTests
     }
 
     [Fact]
+    public void The_headline_names_the_guests_with_needs_that_are_not_checked()
+    {
+        var picture = Pictures.Healthy();
+        var host = picture.Forecast.Hosts[0];
+        host = host with { Vms = [host.Vms[0] with { UncheckedNeeds = "an IOMMU" }] };
+        picture = picture with { Forecast = picture.Forecast with { Hosts = [host] } };
+        Assert.EndsWith("The forecast names needs of vm000 that are not checked.", picture.Headline.Sentence);
+    }
+
+    [Fact]
+    public void Maintenance_has_not_begun_while_a_watchdog_is_armed()
+    {
+        var status = Pictures.Healthy().Status with { Maintenance = new(true) { ArmedHosts = ["pve1"] } };
+        var (_, sentence) = DashboardActionText.Progress(new(DashboardActionKind.MaintenanceOn), status, status.Index);
+        Assert.StartsWith("A watchdog can still reset pve1", sentence);
+    }
+
+    [Fact]
     public async Task A_guests_page_has_its_forecast_and_its_history()
     {
         await using var server = await TestServer.StartAsync();

@@ -51,6 +51,37 @@ public sealed class SharedAnswerTests
     }
 
     [Fact]
+    public void So_does_its_list_of_what_waits()
+    {
+        var status = Status(new Refusal("mail", "waits for its disk iscsi://ann%hunter2@192.0.2.9/iqn/1"));
+        Assert.Contains("iscsi://ann%***@", Assert.Single(status.Refusals).Because);
+    }
+
+    [Fact]
+    public void So_does_the_forecast()
+    {
+        Run(Mail);
+        var facts = new ForecastFacts([Self, Host, Witness]) { Lacks = (_, _) => "iscsi://ann%hunter2@192.0.2.9/iqn/1" };
+        var forecast = ForecastMapper.Of(_state, _view, facts, new FailoverTimes(_state.Config, []));
+        Assert.Contains("iscsi://ann%***@", Assert.Single(forecast.Hosts[0].Vms).Reason);
+    }
+
+    [Fact]
+    public void In_maintenance_the_status_names_each_running_host_until_it_has_disarmed()
+    {
+        var time = TimeSpan.FromSeconds(10);
+        Record(new WatchdogArmed(Host, Boot, time, time, ""), new WatchdogArmed(Self, Boot, time, time, ""));
+        Record(new MaintenanceBegan("ann", null));
+        Assert.Equal(["applejack", "rainbowdash"], Status().Maintenance.ArmedHosts);
+
+        Silence(Power.Unknown);
+        Assert.Equal(["rainbowdash"], Status().Maintenance.ArmedHosts);
+
+        Record(new WatchdogDisarmed(Self, Boot, "maintenance"));
+        Assert.Null(Status().Maintenance.ArmedHosts);
+    }
+
+    [Fact]
     public void The_status_the_list_the_forecast_and_doctor_give_one_reason_and_one_fix()
     {
         Run(Mail, memory: 2000);
@@ -200,9 +231,9 @@ public sealed class SharedAnswerTests
         return (status, forecast, GuestListMapper.Of(_state, status.Vms, forecast, site).Guests);
     }
 
-    private StatusDto Status()
+    private StatusDto Status(params Refusal[] refusals)
     {
-        _readModel.Publish(new(_state, new(1, _state.Index, ""), _state.Index, _view, [], null));
+        _readModel.Publish(new(_state, new(1, _state.Index, ""), _state.Index, _view, [.. refusals], null));
         var who = new MemberIdentity(Self, "pony", true, new BootId(""), _view.Run, [], "", "0");
         var beats = new HeartbeatCounters(0, 0, 0, 0, new Dictionary<BeatRefusal, long>());
         return new StatusBuilder(who, _readModel, () => beats, _ => []) { Uptime = () => _view.Wall - Then }.Build();

@@ -5,6 +5,7 @@ using ActorHa.Agent.Health;
 using ActorHa.Agent.Tests.Notifications;
 using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Ports;
 using ActorHa.Testing;
 
 namespace ActorHa.Agent.Tests.Health;
@@ -107,6 +108,15 @@ public sealed class ProbeTests : IDisposable
     }
 
     [Fact]
+    public async Task The_message_of_a_program_in_a_container_does_not_repeat_its_arguments()
+    {
+        using var probes = new HealthProbeRunner(new RefusedLogin(), _secrets);
+        var run = new RunProbe(1, new("mail"), new(ProbeKind.Exec, Command("/bin/check", "-p", "hunter2")));
+
+        Assert.Equal("*** is wrong", (await probes.RunAsync(run, ClusterState.Empty, CancellationToken.None)).Detail);
+    }
+
+    [Fact]
     public async Task A_missing_secret_is_the_probers_fault()
     {
         var answer = await RunAsync(ProbeKind.Command, Command("/bin/false"), secrets: "PGPASSWORD");
@@ -121,5 +131,19 @@ public sealed class ProbeTests : IDisposable
     {
         var run = new RunProbe(1, new("mail"), new(kind, target) { Timeout = timeout ?? Generous, Secrets = secrets }) { Name = "db" };
         return _probes.RunAsync(run, ClusterState.Empty, CancellationToken.None).WaitAsync(Generous * 2);
+    }
+
+    private sealed class RefusedLogin : IChecksGuests
+    {
+        public Task<ProbeAnswer> RunInGuestAsync(VmName vm, ProbeConfig probe, CancellationToken cancel) =>
+            Task.FromResult(new ProbeAnswer(ProbeOutcome.Fails, "hunter2 is wrong"));
+
+        public Task<ProbeAnswer> PingGuestAgentAsync(VmName vm, TimeSpan timeout, CancellationToken cancel) =>
+            throw new NotSupportedException();
+
+        public Task<ProbeAnswer> ReadDisksAsync(VmName vm, VmConfig config, TimeSpan timeout, CancellationToken cancel) =>
+            throw new NotSupportedException();
+
+        public Task<bool> ResumeAfterIoErrorAsync(VmName vm, CancellationToken cancel) => throw new NotSupportedException();
     }
 }

@@ -75,6 +75,27 @@ public sealed class HookInstallerTests
     }
 
     [Testing.NeedsFact]
+    public async Task The_script_of_another_version_is_replaced_on_Proxmox_VE_too()
+    {
+        using var root = new Os.TempFolder();
+        var host = new LocalMachine(root.Path, (_, _) => null);
+        var (hook, list) = (new ProxmoxHook(host), host.At("/list"));
+        Directory.CreateDirectory(host.At("/etc/pve/qemu-server"));
+        await File.WriteAllTextAsync(host.At("/etc/pve/storage.cfg"), "dir: local\n\tpath /var/lib/vz\n\tcontent snippets\n");
+        var site = Task.FromResult(new SiteDto(true, "", [], []));
+        var installer = new HookInstaller(list, [hook], () => Hosts, () => site, NullLogger.Instance)
+        {
+            Wanted = () => [new HookSettings("proxmox", list, "/permits", "/socket", ["actorha"])],
+        };
+        await installer.LookAsync();
+        var script = host.At("/var/lib/vz/snippets/actorha-hook");
+        await File.AppendAllTextAsync(script, "# another version\n");
+
+        await installer.LookAsync();
+        Assert.True(HookScript.IsCurrentVersion(await File.ReadAllTextAsync(script)));
+    }
+
+    [Testing.NeedsFact]
     public async Task On_Proxmox_VE_it_goes_onto_local_and_VMs_call_it_once_every_host_has_it_there()
     {
         var root = Directory.CreateTempSubdirectory("actorha-hook-");

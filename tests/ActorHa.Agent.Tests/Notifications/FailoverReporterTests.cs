@@ -66,6 +66,18 @@ public sealed class FailoverReporterTests
         Assert.NotEqual(down.Key, up.Key);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_disk_that_a_vm_waits_for_is_named_without_its_login(bool isInJournal)
+    {
+        const string reason = "waits for iscsi://ann%hunter2@192.0.2.9/iqn/1";
+        _story.IsFenced(Applejack);
+        if (isInJournal) _story.Record(Rainbowdash, "", new VmWaiting(Mail, reason));
+        _stuck = [new(Mail, null, reason)];
+        Assert.Contains("iscsi://ann%***@", Assert.Single(Read()).Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_vm_with_probes_is_recovered_only_when_it_answers()
     {

@@ -54,6 +54,14 @@ public sealed class StorageAuthorityTests
         });
     }
 
+    [Fact]
+    public void An_overlay_counts_as_left_only_if_the_journal_has_seen_a_guest_leave_it()
+    {
+        Show(ClusterState.Empty with { ReplacedDisks = [new("/srv/mail.backup", Mail, WasInFile: false)] }, CurrentView());
+        var authority = new StorageAuthority(_readModel, _ => throw new NotSupportedException(), () => _now);
+        Assert.Equal((true, false), (authority.WasLeft("/srv/mail.backup"), authority.WasLeft("/srv/mail.nightly")));
+    }
+
     private static ClusterState StateWith(StorageClient client)
     {
         var boot = new Incarnation(1);

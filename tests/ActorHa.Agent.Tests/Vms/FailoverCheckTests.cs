@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using ActorHa.Agent.Quorum;
 using ActorHa.Agent.Storage;
 using ActorHa.Agent.Tests.Fencing;
+using ActorHa.Agent.Tests.Observing;
 using ActorHa.Agent.Vms;
 using ActorHa.Core;
 using ActorHa.Ports;
@@ -49,6 +50,10 @@ public sealed class FailoverCheckTests
         Assert.Equal(new("router", "VLAN 20 on the switch"), Assert.Single(_check.UncheckedNeeds!));
         Assert.Empty(_check.Alarms);
     }
+
+    [Fact]
+    public void The_gate_passes_such_a_need_on() =>
+        Assert.Equal("VLAN 20 on the switch", OpenGate.For(new Looking(_lacks, _asked)).UncheckedNeeds(new("router")));
 
     [Fact]
     public async Task A_prerequisite_missing_twice_in_a_row_is_an_alarm_until_it_returns_or_is_not_needed()

@@ -57,6 +57,16 @@ public sealed class DomainNeedsTests
     }
 
     [NeedsFact(Virsh.Programs, root: true)]
+    public async Task Needs_that_cannot_be_checked_are_named_also_for_an_image_of_another_account_than_qemus()
+    {
+        await using var bench = new LibvirtBench(ownsImages: true);
+        var agent = bench.Agent();
+        var domain = Domain.Empty(Domain.Qcow2(bench.Image("mail.qcow2")), "<resource><partition>/machine/mail</partition></resource>");
+        Assert.Equal("", await agent.LacksAsync(bench.Vm, new VmDefinition("libvirt", domain), None));
+        Assert.Equal("its control group, permission to write its images", agent.UncheckedNeeds(bench.Vm));
+    }
+
+    [NeedsFact(Virsh.Programs, root: true)]
     public async Task A_cpu_that_libvirt_checks_only_after_the_start_is_known_beforehand()
     {
         await using var bench = new LibvirtBench();

@@ -54,6 +54,26 @@ public sealed class ProxmoxHardwareTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_need_that_cannot_be_checked_is_named()
+    {
+        await using var cluster = new StandInCluster();
+        var vm = cluster.Add("hosta", "args: -no-reboot");
+        var agent = cluster.Agent("hostb", [vm]);
+        Assert.Equal(("", "what its args name"), (await SettledLackAsync(agent, vm), agent.UncheckedNeeds(vm.Vm)));
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_volume_on_storage_that_is_called_shared_is_identified()
+    {
+        await using var cluster = new StandInCluster();
+        cluster.Write("storage.cfg", $"dir: nas\n\tpath {cluster.Dir}\n\tshared 1\n");
+        Directory.CreateDirectory(Path.Combine(cluster.Dir, "images", "101"));
+        var vm = cluster.Add("hosta", "scsi0: nas:101/vm-101-disk-0.raw");
+        var facts = await cluster.Agent("hostb", [vm]).LookAtDisksAsync(vm.Vm, new VmDefinition("proxmox", vm.Id), None);
+        Assert.Equal(["nas:101/vm-101-disk-0.raw"], facts.Identities.Select(disk => disk.Name));
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
     public async Task Missing_kvm_is_named_until_its_device_appears()
     {
         await using var cluster = new StandInCluster();

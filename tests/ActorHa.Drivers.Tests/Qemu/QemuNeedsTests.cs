@@ -36,4 +36,14 @@ public sealed class QemuNeedsTests
         Assert.True(answer.Started == (missing.Length == 0), answer.Detail);
         Assert.False(answer.IsBlocked);
     }
+
+    [NeedsFact("qemu-system-x86_64")]
+    public async Task A_need_that_cannot_be_checked_is_named()
+    {
+        await using var bench = new Bench();
+        var driver = bench.Driver();
+        var order = bench.Order(7, "-object", "memory-backend-ram,id=m,size=64M,host-nodes=0,policy=bind");
+        Assert.Equal("", await driver.LacksAsync(bench.Vm, new VmDefinition("qemu", order.Definition), None));
+        Assert.Equal("NUMA nodes", driver.UncheckedNeeds(bench.Vm));
+    }
 }

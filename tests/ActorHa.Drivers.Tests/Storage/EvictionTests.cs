@@ -171,6 +171,18 @@ public sealed class EvictionTests
     }
 
     [Fact]
+    public void A_Ceph_image_that_a_domain_hands_straight_to_QEMU_is_one_of_its_images()
+    {
+        var site = new TwoHosts();
+        site.HasDefinition("""
+            <domain><commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'>
+              <arg value='-drive'/><arg value='file=rbd:vms/mail'/>
+            </commandline></domain>
+            """);
+        Assert.Equal("vms/mail", Assert.Single(site.Disks(site.Owner).Images).Spec);
+    }
+
+    [Fact]
     public async Task A_dead_hosts_Ceph_lock_is_removed_with_a_key_that_is_no_argument()
     {
         const string status = """
