@@ -206,7 +206,9 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
     private async Task ReturnsAsync(string trial, SerialLine last, string unsent)
     {
         await ProtectedOnAsync(B);
-        Assert.Equal(await SumAsync(B, Second), await SumAsync(A, Second));
+        // After an interrupted run, the snapshot that both hosts had before it is a replica again before the last disk has arrived.
+        var current = await SumAsync(B, Second);
+        await Running.AwaitAsync("the first run backwards to end", async () => await SumAsync(A, Second) == current, Patience);
         var volumes = (await Site.InPoolAsync(A, "ls -d actorha-kept-*")).Split('\n');
         var kept = await Site.CounterAsync(A, volumes[0], last.Epoch);
         Report($"{trial}: the kept copy has counter {kept} of {last.Counter}");
