@@ -110,6 +110,15 @@ public sealed class EverydayTests
         Assert.Contains(HarmKind.WrongAdvice, Unlisted(Prices.Fence | Prices.Majority | Prices.BootWait));
     }
 
+    /// <summary>An operator's stop rightly causes no message, but the check sees only a guest that is down.</summary>
+    [Fact]
+    public void A_guest_that_stays_down_without_a_message_fails_the_table()
+    {
+        var stop = new EverydayEvent("", "", controls => controls.World.Admin.Command(new WantVm(new("mail"), false, "operator")));
+        var result = Comparison.Of(EverydaySite.All.Single(site => site.Name == "chassis"), stop);
+        Assert.StartsWith("mail is down, and nobody is told", result.Protected.WrongMessage, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_lost_port_grace_fails_the_table()
     {

@@ -28,8 +28,11 @@ public sealed class Outcome
 }
 
 /// <summary>What has become of one guest.</summary>
-public sealed record GuestOutcome(string Name)
+public sealed class GuestOutcome(string name)
 {
+    /// <summary>The guest's name.</summary>
+    public string Name => name;
+
     /// <summary>The time in which it did not run, was booting, could not write, or could not be reached.</summary>
     public double Down { get; set; }
 
