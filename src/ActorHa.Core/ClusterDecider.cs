@@ -32,6 +32,7 @@ public static class ClusterDecider
         (FailedDrills.End, Modes.Protected),
         (FalseOffRules.Disarm, Modes.All),
         (PowerCutRules.RecordPowerFound, Modes.Protected),
+        (PowerCutRules.RecordStartAfterProof, Modes.Protected),
         (FenceRules.EndAttempt, Modes.Protected),
         (FenceLevels.SkipDisarmed, Modes.Protected),
         (FenceRules.Prove, Modes.Protected),

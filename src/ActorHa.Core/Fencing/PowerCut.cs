@@ -64,6 +64,15 @@ public sealed record PowerFound(Epoch Request, MemberName Host, Power Power) : E
         .ToImmutableSortedDictionary(other => other, other => s.Host(other).Joined);
 }
 
+/// <summary>A host that was off before its fence has power again, and a command of that fence may still take effect.</summary>
+[Since("0.9.0")]
+public sealed record PowerFoundAfterProof(MemberName Host) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s.Host(Host).Cut is { } cut ? s.With(Host, h => h with { Cut = cut with { Found = Power.On } }) : s;
+}
+
 /// <summary>No device has ever answered for a host's power-off, and its commands have long expired. The host is not powered on.</summary>
 [Since("0.8.0")]
 public sealed record PowerCutLapsed(MemberName Host) : Event

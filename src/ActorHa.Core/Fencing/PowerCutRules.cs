@@ -41,6 +41,20 @@ internal static class PowerCutRules
         return null;
     }
 
+    /// <summary>The rule: owes the power to a host that was found off, and has started while its power-off may still take effect.</summary>
+    public static Decision? RecordStartAfterProof(ClusterState s, View v, Refusals no)
+    {
+        foreach (var (host, h) in s.Derived.Others(v.Self))
+        {
+            if (h is not { Cut.Found: Power.Off, IsClosed: false }) continue;
+            if (!v.Peer(host).Power.IsSupplied() || !PendingPowerOff.MayCome(s, v, host) || !s.AllRunThisRelease()) continue;
+
+            var because = $"{host} has power again, and the power-off of its fence may still cut that, so it gets it back";
+            return Decision.Record("power-found", because, new PowerFoundAfterProof(host));
+        }
+        return null;
+    }
+
     /// <summary>
     /// The rule: stops owing power for commands that nobody has answered. When the device is back much later, a person may have switched
     /// the host off to work on it.

@@ -64,7 +64,7 @@ public sealed record BootKnown(ulong Boot, Timers Timers, Epoch? Request = null,
         var isReadSeldom = isProven && !Evictions.NeedReadingsOf(s, peer) && !SourceWait.NeedsReadingsOf(s, peer);
         return new(BootKeys.Of(host.Boot), s.Config.Timers, host.Request?.Number, s.Config.Hosts.ContainsKey(peer))
         {
-            Off = isReadSeldom ? new(host.LastFenced, host.PowerOn?.Index) : null,
+            Off = isReadSeldom ? new(host.LastFenced, host.PowerOn?.Index) { WasFoundOff = host.Cut?.Found == Power.Off } : null,
         };
     }
 }
@@ -72,7 +72,11 @@ public sealed record BootKnown(ulong Boot, Timers Timers, Epoch? Request = null,
 /// <summary>What the journal says of a host whose power is read seldom. After any change it is read at once.</summary>
 /// <param name="Proof">The entry of its newest proof.</param>
 /// <param name="PowerOn">The entry of an open order to power it on.</param>
-public sealed record KnownOff(long Proof, long? PowerOn);
+public sealed record KnownOff(long Proof, long? PowerOn)
+{
+    /// <summary>It was off before its fence, so it is owed its power only if a reading shows that it has started.</summary>
+    public bool WasFoundOff { get; init; }
+}
 
 /// <summary>
 /// A hint that the peer's power may have changed, such as a trap from its chassis. It triggers queries, but is never evidence, so a forged

@@ -146,7 +146,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         // The target of a new fence request is probed at once. If its agent is down, only a probe response can show that it is alive.
         if (known.Request is { } request && request != _request) _queries.MakeProbeDue();
         _request = known.Request;
-        _queries.Know(known.Off, now);
+        _queries.Know(known.Off, now, _timers);
 
         if (known.Boot == _signs.Boot || !_isHost) return;
         _signs.BeginBoot(known.Boot, now);

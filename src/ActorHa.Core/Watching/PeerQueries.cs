@@ -21,7 +21,7 @@ internal sealed class PeerQueries
     private static readonly TimeSpan PauseInLongSilence = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan LongSilence = TimeSpan.FromMinutes(10);
 
-    /// <summary>The journal's word that the peer is off, and when that last changed.</summary>
+    /// <summary>The journal's word that the peer is off, and from when on one reading will do for a while.</summary>
     private (KnownOff? Off, Instant At) _known;
 
     // When each kind of query was last sent.
@@ -54,9 +54,10 @@ internal sealed class PeerQueries
 
     public void MakeProbeDue() => _probedAt = null;
 
-    public void Know(KnownOff? off, Instant now)
+    /// <summary>The readings go on while a power-off may still take effect, because it may hit a host that has just started.</summary>
+    public void Know(KnownOff? off, Instant now, Timers timers)
     {
-        if (off != _known.Off) _known = (off, now);
+        if (off != _known.Off) _known = (off, off is { WasFoundOff: true } ? now + PendingPowerOff.AfterAnswer(timers) : now);
     }
 
     public void ForgetEarlyReading() => _readEarlyAt = null;

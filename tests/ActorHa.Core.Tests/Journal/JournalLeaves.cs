@@ -18,7 +18,7 @@ public sealed class JournalLeaves
         new HardwareReported(A, new("uuid", "serial", false)), new SmartPlugsDrilled(A, "mac at plug"), new SleepChanged(A, "not masked"),
         new DeviceVoteRecorded(A, DeviceVote.Lowered),
         new HostKeptOff(A), new PowerOffsExpired(A), new FenceDisputedByPeer(E(5), A),
-        new PowerFound(E(5), A, Power.On), new PowerCutLapsed(A), new FenceDrillsVoided(A),
+        new PowerFound(E(5), A, Power.On), new PowerFoundAfterProof(A), new PowerCutLapsed(A), new FenceDrillsVoided(A),
         new FenceLevelDrilled(A, "plug", HasCut: true), new DrillCutWrongly(A, "swapped", [B]), new ForeignGuidFound(A, "plug", "guid"),
         new WatchdogSuspended(A, I(1), "no other host could take its VMs"),
         new VmWritesStopped(Mail, new(I(1), DateTimeOffset.UnixEpoch)),
