@@ -73,6 +73,10 @@ public sealed record View
     public ImmutableSortedDictionary<MemberName, Instant> SilentVoters { get; init; } =
         ImmutableSortedDictionary<MemberName, Instant>.Empty;
 
+    /// <summary>What this host has seen of each voter's etcd. Read it with <see cref="EvidenceOf"/>.</summary>
+    public ImmutableSortedDictionary<MemberName, VoterEvidence> VoterEvidence { get; init; } =
+        ImmutableSortedDictionary<MemberName, VoterEvidence>.Empty;
+
     /// <summary>What runs here; empty until the hypervisor was searched once.</summary>
     public ImmutableSortedDictionary<VmName, VmObservation> Vms { get; init; } = ImmutableSortedDictionary<VmName, VmObservation>.Empty;
 
@@ -225,6 +229,9 @@ public sealed record View
 
     /// <summary>The view of a peer.</summary>
     public PeerView Peer(MemberName peer) => Peers.GetValueOrDefault(peer) ?? PeerView.Unheard;
+
+    /// <summary>What this host has seen of a voter's etcd.</summary>
+    public VoterEvidence EvidenceOf(MemberName voter) => VoterEvidence.GetValueOrDefault(voter, Core.VoterEvidence.None);
 
     /// <summary>Whether this member uses the fence devices.</summary>
     internal bool MayFence(ClusterState s) => s.Config.MayFence(Self);

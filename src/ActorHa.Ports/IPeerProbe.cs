@@ -10,4 +10,7 @@ public interface IPeerProbe
 {
     /// <summary>True when a complete answer came within <paramref name="patience"/>.</summary>
     Task<bool> AnswersAsync(MemberName peer, TimeSpan patience, CancellationToken cancel);
+
+    /// <summary>True when that member has a leader, and has applied all committed entries within <paramref name="timeout"/>.</summary>
+    Task<bool> KeepsUpAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel);
 }

@@ -19,6 +19,9 @@ public sealed class EtcdHealthMonitor(
     private readonly ConcurrentDictionary<MemberName, long> _answered =
         new(voters.Select(v => KeyValuePair.Create(v, time.GetTimestamp())));
 
+    /// <summary>Whether it also asks if each voter keeps up, which a host's watchdog needs.</summary>
+    public Func<bool> GathersEvidence { get; init; } = () => false;
+
     /// <summary>The members that have an etcd member.</summary>
     public IReadOnlyCollection<MemberName> Voters => voters;
 
@@ -33,8 +36,11 @@ public sealed class EtcdHealthMonitor(
 
     private async Task AskAllAsync(CancellationToken cancel)
     {
+        var asked = GathersEvidence() ? voters : [];
+        var keepingUp = Task.WhenAll(asked.Select(voter => probe.KeepsUpAsync(voter, VoterEvidence.KeepsUpWithin, cancel)));
         var answers = await Task.WhenAll(voters.Select(voter => AnswersAsync(voter, cancel)));
-        report(new([.. voters.Where((_, index) => !answers[index])]));
+        var keptUp = asked.Zip(await keepingUp).ToDictionary();
+        report(new([.. voters.Where((_, index) => !answers[index])], keptUp));
     }
 
     private async Task<bool> AnswersAsync(MemberName voter, CancellationToken cancel)

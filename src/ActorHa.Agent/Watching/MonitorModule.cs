@@ -63,7 +63,10 @@ public sealed class MonitorModule
     {
         var (self, metrics) = (agent.Who.Name, agent.Parts.Figures);
         MemberName[] others = [.. agent.Settings.Peers.Where(peer => peer.Value.Etcd is not null).Select(peer => peer.Key)];
-        var health = new EtcdHealthMonitor(agent.Parts.Probe, [self, .. others], agent.Commands.Tell, TimeProvider.System);
+        var health = new EtcdHealthMonitor(agent.Parts.Probe, [self, .. others], agent.Commands.Tell, TimeProvider.System)
+        {
+            GathersEvidence = () => agent.ReadModel.Now is { } now && VoterEvidence.IsNeededBy(now.State, self),
+        };
         foreach (var (name, job) in agent.Parts.StoreJobs) agent.Jobs.Add(name, job);
         agent.Jobs.Add("etcd health", health.RunAsync);
         agent.Alarms.Add(() => agent.ReadModel.Now is { } now ? Silent(now.State, now.View) : []);

@@ -142,7 +142,7 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
 
     private async Task PullCordAsync(string target)
     {
-        var (step, _, replica) = await PrepareCutAsync("pulled cord of", target);
+        var (step, _, replica) = await PrepareCutAsync("pulled cord of", target, needsWatchdog: true);
         var boot = _guest.Last.Boot;
         HashSet<string> advised = [];
         cluster.Print($"Pull all power cords of {target} now, and of no other machine.");
@@ -171,10 +171,12 @@ internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfT
     }
 
     /// <summary>Brings the guest to the target, and returns the step with the host that is to take the guest over.</summary>
-    private async Task<(SelfTestStep Step, string Survivor, SelfTestReplicaCheck? Replica)> PrepareCutAsync(string name, string target)
+    private async Task<(SelfTestStep Step, string Survivor, SelfTestReplicaCheck? Replica)> PrepareCutAsync(
+        string name, string target, bool needsWatchdog = false)
     {
         if (_host != target) await MoveAsync(target);
         var step = Begin(name, target);
+        if (needsWatchdog) await cluster.WaitAsync(StepTimeout, status => Member(status, target).Protection?.Watchdog?.WhyNot);
         await cluster.WaitUntilReadyAsync(StepTimeout);
         var forecast = await cluster.GetAsync<ForecastDto>(ApiContract.Forecast);
         var outcome = forecast.Hosts.SelectMany(host => host.Vms).FirstOrDefault(vm => vm.Vm == TestGuest.Name);

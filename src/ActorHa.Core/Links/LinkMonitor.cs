@@ -56,7 +56,7 @@ public sealed class LinkMonitor
         foreach (var peer in _tracks.GroupBy(track => track.Peer))
         {
             var isPeerHeard = peer.Any(track => track.IsHeard);
-            foreach (var track in peer) hasChanged |= track.Failure.Look(now, track.IsHeard ? track.Since : null, isPeerHeard);
+            foreach (var track in peer) hasChanged |= track.Evidence.Look(now, track.IsHeard ? track.Since : null, isPeerHeard);
             if (Route([.. peer], routes.GetValueOrDefault(peer.Key), now) is { } link) routes = routes.SetItem(peer.Key, link);
             if (!peer.Any(track => track.Says(BeatHealth.GuestLinkLost))) without = without.Remove(peer.Key);
             else if (!without.ContainsKey(peer.Key)) without = without.Add(peer.Key, now);
@@ -130,9 +130,9 @@ public sealed class LinkMonitor
 
         public Instant Since { get; private set; } = begun;
 
-        public PathFailure Failure { get; } = new();
+        public PathEvidence Evidence { get; } = new();
 
-        public LinkPath Path => new(link, peer, IsHeard, Since) { HasFailed = Failure.HasFailed };
+        public LinkPath Path => new(link, peer, IsHeard, Since) { IsReliable = Evidence.IsSufficient };
 
         public Instant? WorksSince { get; set; }
 

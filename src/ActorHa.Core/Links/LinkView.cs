@@ -10,8 +10,8 @@ namespace ActorHa.Core;
 /// <param name="Since">Since when that is so, or not.</param>
 public sealed record LinkPath(string Link, MemberName Peer, bool IsHeard, Instant Since)
 {
-    /// <summary>See <see cref="PathFailure"/>.</summary>
-    public bool HasFailed { get; init; }
+    /// <summary>See <see cref="PathEvidence"/>.</summary>
+    public bool IsReliable { get; init; }
 }
 
 /// <summary>What a member sees of the links. With only the main link there is nothing.</summary>

@@ -9,10 +9,6 @@ internal static class SecondLinks
         where link.Value.Addresses.ContainsKey(host) && IsMajority(config, link.Value.Addresses.Count)
         select link.Key;
 
-    /// <summary>Whether this host has such links, and each of them has failed. See <see cref="LinkPath.HasFailed"/>.</summary>
-    public static bool HaveFailed(ClusterConfig config, View v) =>
-        v.Links.Paths.Any(static path => path.HasFailed) && AreLostWithout(config, v, static path => path.HasFailed);
-
     /// <summary>Whether this host has such links, and none would join it to a majority without these paths.</summary>
     public static bool AreLostWithout(ClusterConfig config, View v, Func<LinkPath, bool> isLost)
     {

@@ -281,6 +281,8 @@ public sealed class WorkerActorsTests
     private sealed class Deaf : IPeerProbe
     {
         public Task<bool> AnswersAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel) => Task.FromResult(false);
+
+        public Task<bool> KeepsUpAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel) => Task.FromResult(false);
     }
 
     /// <summary>Its scans find what the test says, and every start fails.</summary>

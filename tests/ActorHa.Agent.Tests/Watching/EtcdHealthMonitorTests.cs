@@ -17,18 +17,21 @@ public sealed class EtcdHealthMonitorTests
         public MemberName? Away { get; set; }
 
         public Task<bool> AnswersAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel) => Task.FromResult(peer != Away);
+
+        public Task<bool> KeepsUpAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel) => AnswersAsync(peer, timeout, cancel);
     }
 
     [Fact]
     public async Task A_silent_voter_is_reported_in_each_round_until_it_answers()
     {
         var (time, probe, rounds) = (new FakeTimeProvider(), new Probe { Away = W }, new ConcurrentQueue<VotersProbed>());
-        var monitor = new EtcdHealthMonitor(probe, [A, W], rounds.Enqueue, time);
+        var monitor = new EtcdHealthMonitor(probe, [A, W], rounds.Enqueue, time) { GathersEvidence = () => true };
         using var stop = new CancellationTokenSource();
         var running = monitor.RunAsync(stop.Token);
 
         await PassAsync(2);
         Assert.Equal(W, Assert.Single(rounds.Last().Unanswered));
+        Assert.Equal((true, false), (rounds.Last().KeptUp[A], rounds.Last().KeptUp[W]));
         Assert.Empty(monitor.Unreached);
         await PassAsync(1);
         Assert.Equal([W], monitor.Unreached);

@@ -117,6 +117,8 @@ public sealed class NodeWatcherTests
             return [.. _fencer.Told().OfType<T>()];
         }
 
+        public Task<bool> KeepsUpAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel) => throw new NotSupportedException();
+
         public async Task<bool> AnswersAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel)
         {
             Probed++;

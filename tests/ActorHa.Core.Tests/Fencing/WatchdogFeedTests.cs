@@ -20,7 +20,7 @@ public sealed class WatchdogFeedTests
         var armed = new WatchdogArmed(B, I(1), Sec(10), Sec(6), "") { OtherHosts = [A] };
         Event[] past = [Joins(A), Admits(A), Joins(B), Admits(B), .. PassesWatchdogDrill(B), armed];
         foreach (var e in past) line.Add(A, e);
-        var bench = new EngineBench(line, B);
+        var bench = new EngineBench(line, B).SeesSoundVoters();
         return bench.Hear(new WatchdogReported(Live)).Quorate().Reads();
     }
 
@@ -193,7 +193,7 @@ public sealed class WatchdogFeedTests
             new VmAssigned(Mail, B, I(1), E(1)), Configures(WithDog, 2), .. PassesWatchdogDrill(B),
         ];
         foreach (var e in past) line.Add(A, e);
-        var bench = new EngineBench(line, B).Quorate();
+        var bench = new EngineBench(line, B).SeesSoundVoters().Quorate();
         Calm(Note(bench.Reads()));
         Assert.Equal(WatchdogMode.Hold, Order(bench).Mode);
         Note(bench.Hear(new WatchdogReported(Live)));

@@ -3,7 +3,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-// The terms of a site whose second link or etcd has failed.
+// The terms of a site whose second link or etcd has not been seen to work.
 public sealed partial class WatchdogRuleTests
 {
     [Fact]
@@ -21,7 +21,7 @@ public sealed partial class WatchdogRuleTests
     {
         var c = WithoutCable(takeoverWithin: 70);
         c.Settle();
-        Assert.Contains("second link has failed", c.State.Host(A).WhyWatchdogIsSuspended);
+        Assert.Contains("second link is not known to work", c.State.Host(A).WhyWatchdogIsSuspended);
         c.Decides().ThenSays("its VMs wait for an operator if it fails together with its fence device", alarm: true);
     }
 
@@ -34,15 +34,45 @@ public sealed partial class WatchdogRuleTests
     }
 
     [Theory]
-    [InlineData("witness", 55, true)]
-    [InlineData("witness", 60, false)]
-    [InlineData("rainbowdash", 60, false)]
-    [InlineData("applejack", 60, false)]
-    public void It_is_disarmed_while_any_of_three_voters_has_been_down_for_a_minute(string voter, int seconds, bool staysArmed)
+    [InlineData("witness")]
+    [InlineData("rainbowdash")]
+    [InlineData("applejack")]
+    public void It_is_disarmed_as_soon_as_any_of_three_voters_does_not_keep_up(string voter) =>
+        Assert.False(IsArmedAfter(new(voter), "+++-"));
+
+    /// <summary>Each sign is one round of probes since the agent's start.</summary>
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("++", false)]
+    [InlineData("+++", true)]
+    [InlineData("----+++", true)]
+    [InlineData("+++-++", false)]
+    [InlineData("+++---+++", true)]
+    [InlineData("+++-+++-+++", false)]
+    [InlineData("+-+-++++++++++++++++++++++++", false)]
+    [InlineData("+-+-+++++++++++++++++++++++++", true)]
+    [InlineData("+-+++++++++++++++++++++++++-+++", true)]
+    public void A_voter_must_keep_up_for_ten_seconds_and_after_a_relapse_for_two_minutes(string rounds, bool isArmed) =>
+        Assert.Equal(isArmed, IsArmedAfter(W, rounds));
+
+    [Fact]
+    public void It_is_disarmed_while_etcd_is_nearly_full()
     {
-        var c = WithSilentVoter(new(voter), seconds);
+        var c = Owner(WithDogs().And(Arms(A))).Sees(v => v with { NearlyFull = "etcd's database on witness uses 85 % of its quota" });
         c.Settle();
-        Assert.Equal(staysArmed, c.State.Host(A).Watchdog is not null);
+        Assert.Equal("etcd is nearly full", c.State.Host(A).WhyWatchdogIsSuspended);
+    }
+
+    [Theory]
+    [InlineData("+++-", false)]
+    [InlineData("+++-+-", true)]
+    [InlineData("+++-------", true)]
+    [InlineData("-------+-", true)]
+    public void A_voter_that_flaps_or_stays_slow_is_an_alarm_that_names_the_cost(string rounds, bool isAlarm)
+    {
+        var c = WithRounds(W, rounds);
+        const string Alarm = "the etcd member of witness is too slow, or is lost again and again: without it, the watchdog of applejack";
+        Assert.Equal(isAlarm, SilentVoters.Alarms(c.State, c.View).Any(alarm => alarm.Because.StartsWith(Alarm, StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -57,8 +87,18 @@ public sealed partial class WatchdogRuleTests
         static IEnumerable<string> AlarmsOf(Case c) => SilentVoters.Alarms(c.State, c.View).Select(alarm => alarm.Because);
     }
 
+    private static bool IsArmedAfter(MemberName voter, string rounds)
+    {
+        var c = WithRounds(voter, rounds);
+        c.Settle();
+        return c.State.Host(A).Watchdog is not null;
+    }
+
+    private static Case WithRounds(MemberName voter, string rounds) =>
+        Owner(WithDogs().And(Arms(A))).Sees(v => v with { VoterEvidence = v.VoterEvidence.SetItem(voter, EvidenceAfter(rounds)) });
+
     private static Case WithSilentVoter(MemberName voter, int seconds) =>
-        Owner(WithDogs().And(Arms(A))).Sees(v => v with { SilentVoters = v.SilentVoters.Add(voter, v.Now - Sec(seconds)) });
+        WithRounds(voter, "-").Sees(v => v with { SilentVoters = v.SilentVoters.Add(voter, v.Now - Sec(seconds)) });
 
     private static Case WithoutCable(int takeoverWithin, TimeSpan? feedFor = null)
     {
@@ -69,7 +109,7 @@ public sealed partial class WatchdogRuleTests
         });
         return Owner(site.With(s => Drilled(s, A)).And(Arms(A))).Sees(v => v with
         {
-            Links = new() { Paths = [new(World.Network.Second, B, IsHeard: false, v.Now - Sec(60)) { HasFailed = true }] },
+            Links = new() { Paths = [new(World.Network.Second, B, IsHeard: false, v.Now - Sec(60))] },
         });
     }
 }

@@ -26,7 +26,8 @@ public sealed partial class WatchdogRuleTests
     {
         var (c, third) = (WithDogs(), new MemberName("twilight"));
         var config = c.State.Config with { Hosts = c.State.Config.Hosts.Add(third, c.State.Config.Hosts[A]) };
-        return c.And(new ConfigurationApplied(2, "sha2", "text 2", config, "operator"), Joins(third), Admits(third));
+        c.And(new ConfigurationApplied(2, "sha2", "text 2", config, "operator"), Joins(third), Admits(third));
+        return c.Sees(v => v with { VoterEvidence = v.VoterEvidence.SetItems(SoundVoters(c.State)) });
     }
 
     private static Case Undrilled(bool two = false) => TheSite(b =>
@@ -49,7 +50,7 @@ public sealed partial class WatchdogRuleTests
         var line = new JournalLine().Add(B, Configures(b => b.Hosts[A] = b.Hosts[A] with { Watchdog = Dog }));
         Event[] past = [Joins(A), Admits(A), Joins(B), Admits(B), new AgentStarted(A, RunOf(A), "1"), .. PassesWatchdogDrill(A), Arms(A)];
         foreach (var e in past) line.Add(B, e);
-        var bench = new EngineBench(line, A).Quorate().Reads();
+        var bench = new EngineBench(line, A).SeesSoundVoters().Quorate().Reads();
         if (bench.Sent is not null) bench.Commits();
         bench.Hear(new CommandReceived(1, new WantVm(Mail, false, "operator")), 3);
         var first = bench.Now;

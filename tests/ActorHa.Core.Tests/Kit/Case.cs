@@ -90,6 +90,7 @@ internal sealed class Case
             Boot = Cast.BootOf(self, life),
             Peers = View.Peers.Clear(),
             HearsSince = View.Now - Cast.Sec(1000),
+            VoterEvidence = View.VoterEvidence.SetItems(Cast.SoundVoters(State)),
             Vms = View.Vms.Clear(),
         };
         foreach (var m in new[] { Cast.A, Cast.B, Cast.W }) if (m != self) Sees(m, Verdict.Alive);

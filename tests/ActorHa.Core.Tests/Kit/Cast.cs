@@ -95,6 +95,14 @@ internal static class Cast
             ConfigNumber = 1,
         };
 
+    /// <summary>The evidence after rounds of probes, in each of which the voter has kept up (+) or not (-).</summary>
+    public static VoterEvidence EvidenceAfter(string rounds) =>
+        rounds.Aggregate(VoterEvidence.None, (seen, round) => seen.After(round == '+'));
+
+    /// <summary>Every member's etcd has been seen to work.</summary>
+    public static Dictionary<MemberName, VoterEvidence> SoundVoters(ClusterState s) =>
+        s.Config.Hosts.Keys.Union(s.Config.Witnesses).Union([A, B, W]).ToDictionary(voter => voter, _ => EvidenceAfter("+++"));
+
     public static FencerReport Reports(long switching, FencerOutcome outcome, bool allAnswered = true, int level = 0, Proof? proof = null) =>
         new(switching, level, outcome, 1, allAnswered, proof ?? (outcome == FencerOutcome.Proven ? AProof : null), "as the device says");
 }

@@ -93,6 +93,14 @@ internal sealed class EngineBench
 
     public EngineBench Quorate() => Hear(new QuorumProbeSettled(Now, true, ""));
 
+    /// <summary>Every voter keeps up for as long as a watchdog needs.</summary>
+    public EngineBench SeesSoundVoters()
+    {
+        var round = new VotersProbed([], new[] { Cast.A, Cast.B, Cast.W }.ToDictionary(voter => voter, _ => true));
+        while (!Mind.View.EvidenceOf(Cast.W).IsSufficient) Hear(round);
+        return this;
+    }
+
     /// <summary>The tail that the journal holds now is read.</summary>
     public EngineBench Reads() => Hear(new TailRead(Journal.Head, [.. Journal.Raws.Where(r => r.Index > Mind.State.Index)]));
 

@@ -74,6 +74,16 @@ public sealed class LinkMonitorTests
     }
 
     [Fact]
+    public void A_new_agent_relies_on_a_link_only_after_it_has_heard_a_peer_there_for_some_seconds()
+    {
+        Beats(10, Main);
+        Beats(2, Main, Second);
+        Assert.True(HasSecondFailed);
+        Beats(4, Main, Second);
+        Assert.False(HasSecondFailed);
+    }
+
+    [Fact]
     public void A_link_fails_after_a_minute_in_all_and_is_repaired_after_ten_without_a_break()
     {
         Beats(40, Main);
@@ -91,13 +101,13 @@ public sealed class LinkMonitorTests
     [Fact]
     public void A_peer_that_is_silent_on_all_links_makes_none_fail()
     {
-        Beats(4, Main, Second);
+        Beats(6, Main, Second);
         Beats(300);
         Beats(1, Main);
         Assert.False(HasSecondFailed);
     }
 
-    private bool HasSecondFailed => _monitor.View.Paths.Single(path => path.Link == Second).HasFailed;
+    private bool HasSecondFailed => !_monitor.View.Paths.Single(path => path.Link == Second).IsReliable;
 
     private string? Beats(double seconds, params string[] links)
     {

@@ -100,6 +100,32 @@ public sealed class EtcdSlowDiskTests(ITestOutputHelper output)
         await beating;
     }
 
+    [NeedsFact("etcd strace")]
+    public async Task A_member_keeps_up_only_while_its_disk_is_quick_and_it_has_a_leader()
+    {
+        await using var cluster = await EtcdCluster.StartAsync(extra: "--heartbeat-interval=500 --election-timeout=5000");
+        await using var members = new EtcdConnections(cluster.Options(EtcdCluster.Names[0]));
+        await Eventually.TrueAsync(() => new EtcdLeadership(members).MoveToAsync(EtcdCluster.Names[0]), "leader at a quick disk");
+        var probe = new EtcdPeerProbe(members);
+        using var enough = new CancellationTokenSource();
+        var beating = BeatAsync(new EtcdJournalStore(members, "test"), enough.Token);
+        await Eventually.TrueAsync(() => KeepsUpAsync(Witness), "the witness to keep up");
+
+        using (cluster.SlowDisk(Witness, TimeSpan.FromSeconds(8)))
+        {
+            await Eventually.TrueAsync(async () => !await KeepsUpAsync(Witness), "the witness to fall behind");
+            await Eventually.TrueAsync(() => KeepsUpAsync(EtcdCluster.Names[1]), "a host to keep up all the same");
+        }
+
+        await enough.CancelAsync();
+        await beating;
+        cluster.KillMember(EtcdCluster.Names[0]);
+        cluster.KillMember(Witness);
+        Assert.False(await KeepsUpAsync(EtcdCluster.Names[1]));
+
+        Task<bool> KeepsUpAsync(MemberName voter) => probe.KeepsUpAsync(voter, VoterEvidence.KeepsUpWithin, default);
+    }
+
     /// <summary>What agents write at rest: without it no disk would be measured.</summary>
     private static async Task BeatAsync(EtcdJournalStore store, CancellationToken over)
     {

@@ -85,15 +85,15 @@ internal static class Coincidences
         s.AtTheEnd(end);
     }
 
-    /// <summary>The times grow a minute after the second link has failed, and a new agent begins with the short ones again.</summary>
+    /// <summary>The times grow a minute after the second link has failed, and shrink when a new agent has seen that link work.</summary>
     private static void CutOffAtNewTimes(Script s)
     {
         var host = s.Host;
         var change = Timers.DamagedAfter.TotalSeconds;
         Begin(s, "first fence level dead", host);
-        Begin(s, LinkFaults.All[1].Name, host);
+        Begin(s, LinkFaults.All[1].Name, host, change + 2);
         s.After(change + s.UpTo(5), () => Begin(s, "agent crashes", host));
-        s.After(change - 5 + s.UpTo(25), () => Begin(s, "isolated", host));
+        s.After(change - 5 + s.UpTo(40), () => Begin(s, "isolated", host));
     }
 
     private static void FailADiskOnce(Script s, SimMember host)

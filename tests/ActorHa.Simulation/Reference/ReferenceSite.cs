@@ -35,7 +35,7 @@ public sealed record ReferenceSite(string Name, ImmutableArray<string> Options)
     public const string RealTimes = "real-times";
 
     /// <summary>By then every guest runs, and every watchdog is armed.</summary>
-    private const double Settle = 12;
+    private const double Settle = 20;
 
     private static readonly string[] Known = [Libvirt, Container, Health, RoomyPools, History, Checkpoints, SlowBoots, RealTimes];
 

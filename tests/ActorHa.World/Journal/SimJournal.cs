@@ -66,6 +66,9 @@ public sealed class SimJournal(WorldModel world)
     /// <summary>How long the member's disk needs for a sync.</summary>
     public void SlowDisk(SimMember member, TimeSpan sync) => _disks[member.Number] = sync;
 
+    /// <summary>What a sync needs on a member's disk.</summary>
+    public TimeSpan SyncTimeOf(SimMember member) => _disks[member.Number];
+
     /// <summary>The member that this client asks answers from a past so many entries ago; 0 = the truth.</summary>
     public void Behind(SimMember client, int entries) => _behind[client.Number] = entries;
 
@@ -334,6 +337,9 @@ public sealed class SimJournal(WorldModel world)
         var up = world.Members.Where(Leader.IsUp).Select(m => _disks[m.Number]).Order().ToList();
         return up.Count > Leader.Voters / 2 ? up[Leader.Voters / 2] : TimeSpan.Zero;
     }
+
+    /// <summary>Whether a linearizable read on this voter ends in time. It waits for a leader, and for that voter's disk.</summary>
+    internal bool KeepsUp(SimMember voter) => _disks[voter.Number] <= VoterEvidence.KeepsUpWithin && Leader.IsFollowedBy(voter);
 
     /// <inheritdoc cref="SimJournalLeader.Serves"/>
     internal bool Serves(SimMember client) => Leader.Serves(client);

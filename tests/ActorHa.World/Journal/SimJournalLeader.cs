@@ -40,6 +40,9 @@ internal sealed class SimJournalLeader(WorldModel world, SimJournal journal)
         return false;
     }
 
+    /// <summary>Whether this voter leads, or is in touch with the leader.</summary>
+    public bool IsFollowedBy(SimMember voter) => Serves(voter) && (voter == _leader || world.Network.Linked(voter, _leader!));
+
     private bool Leads(SimMember m)
     {
         if (!IsUp(m)) return false;

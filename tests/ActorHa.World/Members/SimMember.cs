@@ -244,13 +244,17 @@ public sealed partial class SimMember : ILetterBox
         _world.Recovery.Started(this);
     }
 
-    /// <summary>As <c>EtcdHealthMonitor</c>, but without the reports that change nothing.</summary>
+    /// <summary>As <c>EtcdHealthMonitor</c>, but without the reports that no rule needs.</summary>
     private void ProbeVoters()
     {
         if (Mind is null || Machine.Now < _probeAt) return;
         _probeAt = Machine.Now + SilentVoters.ProbeEvery;
         var unanswered = SimForecast.SilentVotersOf(_world, this);
-        if (!unanswered.Order().SequenceEqual(Mind.View.SilentVoters.Keys)) Tell(new VotersProbed([.. unanswered]));
+        var gathersEvidence = VoterEvidence.IsNeededBy(Mind.State, Name);
+        var keptUp = _world.Members.Where(voter => gathersEvidence && voter.IsVoter)
+            .ToDictionary(voter => voter.Name, voter => !unanswered.Contains(voter.Name) && voter.Journal.KeepsUp(voter));
+        var isNews = keptUp.Count + Mind.View.VoterEvidence.Count > 0 || !unanswered.Order().SequenceEqual(Mind.View.SilentVoters.Keys);
+        if (isNews) Tell(new VotersProbed([.. unanswered], keptUp));
     }
 
     /// <summary>The agent process dies; VM processes stay.</summary>

@@ -21,7 +21,8 @@ internal static class WatchdogArming
         if (v.Watchdog.Condition != WatchdogCondition.Live) return no.Say(v.Self.Value, $"the watchdog of {v.Self} is being opened");
 
         var terms = WatchdogTerms.Of(s, v, config);
-        var times = terms.FeedFor == config.FeedTime(s.Config.Timers) ? "" : " with the times of one link, because its second has failed";
+        var hasConfiguredTimes = terms.FeedFor == config.FeedTime(s.Config.Timers);
+        var times = hasConfiguredTimes ? "" : " with the times of one link, because its second is not known to work";
         return Decision.Record("watchdog-arm", $"the watchdog of {v.Self} is armed{times}: {v.Watchdog.Detail}", terms);
     }
 
@@ -38,10 +39,10 @@ internal static class WatchdogArming
         if (WatchdogProtection.WhyNoProof(s, v.Self) is { } noProof) return noProof;
         var couldFailOver = Array.Exists(s.Derived.Others(v.Self), other => other.State.Counts && CouldTakeVms(s, v, other.Host));
         if (!couldFailOver) return "no other host could take its VMs";
-        if ((WatchdogTerms.WhyNoSpareVoter(s, v) ?? WatchdogTerms.WhyNoneFitTheLinks(s, v)) is { } damage) return damage;
 
         var keepsItsVms = s.Own(v).Length > 0 && !new SilentHostNeed(s, v, v.Self, v.Self).MayRunGuests;
-        return keepsItsVms ? "none of its VMs could run on another host" : null;
+        if (keepsItsVms) return "none of its VMs could run on another host";
+        return WatchdogTerms.WhyNoSpareVoter(s, v) ?? WatchdogTerms.WhyNoneFitTheLinks(s, v);
     }
 
     private static bool CouldTakeVms(ClusterState s, View v, MemberName host)

@@ -1,8 +1,8 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// The terms on which this host arms its watchdog. They follow what works now, so that a fault which nobody has repaired does not turn the
-/// next everyday event into a reset.
+/// The terms on which this host arms its watchdog. They rest on what its agent has seen work, so that a fault which nobody has repaired
+/// does not turn the next everyday event into a reset.
 /// </summary>
 internal static class WatchdogTerms
 {
@@ -24,20 +24,20 @@ internal static class WatchdogTerms
     {
         if (s.Config.Hosts.GetValueOrDefault(v.Self)?.Watchdog is not { } config) return null;
         if (!NeedsLongerTimes(s, v, config) || SiteDefaults.AllowsOneLink(config)) return null;
-        return "its second link has failed, and takeover-within does not allow the times of one link";
+        return "its second link is not known to work, and takeover-within does not allow the times of one link";
     }
 
     /// <summary>
-    /// Why the site has no voter to spare; null = it has. Without one, a reset of this host could not be recorded, or the loss of another
-    /// member would reset it.
+    /// Why a takeover might not be recorded, or the loss of another member would reset this host; null = it has evidence against both.
     /// </summary>
     public static string? WhyNoSpareVoter(ClusterState s, View v)
     {
         if (Voters.Spare(s, v, isLost: static _ => false) < 1) return "the other members would have no majority without it";
-        if (v.SilentVoters.IsEmpty || Voters.Spare(s, v, IsDown) >= 1) return null;
-        return $"the etcd member of {string.Join(" and ", v.SilentVoters.Keys.Where(IsDown))} is down";
+        if (v.NearlyFull.Length > 0) return "etcd is nearly full";
 
-        bool IsDown(MemberName voter) => Voters.HasNoEtcd(v, voter) && v.Now - v.SilentVoters[voter] >= Timers.DamagedAfter;
+        // An isolated host reaches no witness. Its guests serve nobody, and its reset may be the only way to free them.
+        var staysArmed = v.Links.HasLostGuestLink && s.Host(v.Self).Watchdog is not null;
+        return staysArmed || HasEvidence(s, v) ? null : "it has not seen enough etcd members keep up with the journal";
     }
 
     /// <summary>What it costs if the links on which this host hears nothing stay down; null = nothing.</summary>
@@ -51,9 +51,11 @@ internal static class WatchdogTerms
         return $"without it, a failover by the watchdog of {v.Self} takes {failover.TotalSeconds:0} s";
     }
 
-    /// <summary>What it costs if the silent voters stay down; null = nothing.</summary>
-    public static string? CostOfSilentVoters(ClusterState s, View v) =>
-        DrilledWatchdog(s, v) is null || Voters.Spare(s, v, voter => Voters.HasNoEtcd(v, voter)) >= 1 ? null : CostOfDisarming(v);
+    /// <summary>What it costs if the voters stay as they are; null = nothing.</summary>
+    public static string? CostOfVoters(ClusterState s, View v) =>
+        DrilledWatchdog(s, v) is null || WhyNoSpareVoter(s, v) is null ? null : CostOfDisarming(v);
+
+    private static bool HasEvidence(ClusterState s, View v) => Voters.Spare(s, v, voter => !v.EvidenceOf(voter).IsSufficient) >= 1;
 
     private static string CostOfDisarming(View v) =>
         $"without it, the watchdog of {v.Self} is not armed, and its VMs wait for an operator if it fails together with its fence device";
@@ -66,5 +68,5 @@ internal static class WatchdogTerms
         config.FeedTime(s.Config.Timers) < SiteDefaults.FeedForWithOneLink;
 
     private static bool NeedsLongerTimes(ClusterState s, View v, WatchdogConfig config) =>
-        ReliesOnSecondLink(s, config) && SecondLinks.HaveFailed(s.Config, v);
+        ReliesOnSecondLink(s, config) && SecondLinks.AreLostWithout(s.Config, v, static path => !path.IsReliable);
 }

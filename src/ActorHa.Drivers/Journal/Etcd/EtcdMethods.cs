@@ -1,4 +1,5 @@
 using ActorHa.Drivers.Journal.Etcd.Wire;
+using Google.Protobuf;
 using Grpc.Core;
 
 namespace ActorHa.Drivers.Journal.Etcd;
@@ -22,6 +23,12 @@ internal static class EtcdMethods
     /// </summary>
     public static readonly EtcdRequest<MemberListResponse> MemberList =
         new((invoker, options) => new Cluster.ClusterClient(invoker).MemberListAsync(new MemberListRequest(), options), r => r.Header);
+
+    /// <summary>
+    /// Reads a key that does not exist. The member answers only after it has applied what its leader had committed, and writes nothing.
+    /// </summary>
+    public static readonly EtcdRequest<TxnResponse> LinearizableRead =
+        Txn(new() { Success = { new RequestOp { RequestRange = new() { Key = ByteString.CopyFromUtf8("/actorha") } } } });
 
     /// <summary>Lists the NOSPACE alarms. Responses about alarms and defragmentation have no header.</summary>
     public static readonly EtcdRequest<AlarmResponse> Alarms = Alarm(new AlarmRequest { Alarm = AlarmType.Nospace });

@@ -34,6 +34,10 @@ public sealed class EtcdPeerProbe(EtcdConnections members) : IPeerProbe
         return answers;
     }
 
+    /// <inheritdoc/>
+    public async Task<bool> KeepsUpAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel) =>
+        members.Find(peer) is { } channel && await SucceedsAsync(channel, EtcdMethods.LinearizableRead, timeout, cancel);
+
     private async Task<bool> AnswersOnNewChannelAsync(MemberName peer, TimeSpan timeout, CancellationToken over)
     {
         EtcdChannel channel;
@@ -49,11 +53,15 @@ public sealed class EtcdPeerProbe(EtcdConnections members) : IPeerProbe
         using (channel) return await AnswersOnAsync(channel, timeout, over);
     }
 
-    private static async Task<bool> AnswersOnAsync(EtcdChannel channel, TimeSpan timeout, CancellationToken over)
+    private static Task<bool> AnswersOnAsync(EtcdChannel channel, TimeSpan timeout, CancellationToken over) =>
+        SucceedsAsync(channel, EtcdMethods.MemberList, timeout, over);
+
+    private static async Task<bool> SucceedsAsync<T>(EtcdChannel channel, EtcdRequest<T> request, TimeSpan timeout, CancellationToken over)
+        where T : class
     {
         try
         {
-            await channel.CallAsync(EtcdMethods.MemberList, timeout, over);
+            await channel.CallAsync(request, timeout, over);
             return true;
         }
         catch (Exception no) when (no is EtcdCallException or OperationCanceledException)
