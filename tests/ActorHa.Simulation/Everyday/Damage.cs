@@ -24,6 +24,8 @@ public sealed partial record Damage(string Name, AlarmKind? Alarm, int Member, A
         },
         OfAVoter("the witness", AlarmKind.NoTolerance, Witness, controls => controls.Machine(Witness).Supply.SetCord(isIn: false)),
         OfAVoter("the witness's etcd", AlarmKind.EtcdSilent, Witness, controls => controls.EndEtcd(Witness)),
+        OfTheEvidence("the witness's etcd, for 50 s in each minute", controls => controls.KeepCrashingEtcd(Witness)),
+        OfTheEvidence("the speed of the witness's disk", controls => controls.SlowDisk(Witness)),
         new("the QDevice", Alarm: null, Witness, controls => controls.World.Corosync.IsQDeviceDead = true)
         {
             MayPay = prices => prices | Prices.StaysOff,
@@ -62,6 +64,13 @@ public sealed partial record Damage(string Name, AlarmKind? Alarm, int Member, A
     /// <summary>A site with two voters arms no watchdog, and loses its majority with either.</summary>
     private static Damage OfAVoter(string name, AlarmKind alarm, int member, Action<SiteControls> inflict) =>
         new(name, alarm, member, inflict) { WithoutThePart = site => site with { HasWatchdogs = false }, MayPay = WithoutAVoter };
+
+    /// <summary>Only a watchdog depends on a voter that works now and then, or slowly.</summary>
+    private static Damage OfTheEvidence(string name, Action<SiteControls> inflict) =>
+        OfAVoter(name, AlarmKind.EtcdSilent, Witness, inflict) with
+        {
+            WithoutThePart = site => site.HasWatchdogs ? site with { HasWatchdogs = false } : null,
+        };
 
     private static Prices WithoutAVoter(Prices prices) => (prices & ~Prices.Reset) | Prices.Majority;
 

@@ -20,6 +20,7 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
 
     private readonly HashSet<SimMember> _withoutLink = [];
     private readonly HashSet<SimMember> _withoutEtcd = [];
+    private readonly HashSet<int> _crashing = [];
     private bool _isStorageDown;
     private Action<SiteControls>? _lastingFault;
 
@@ -57,6 +58,32 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
     {
         _withoutEtcd.Add(world.Members[member]);
         world.Members[member].EtcdUp = false;
+    }
+
+    /// <summary>From now on, a member's etcd is up for only 10 s in each minute.</summary>
+    public void KeepCrashingEtcd(int member)
+    {
+        if (_crashing.Add(member)) Crash();
+
+        void Crash()
+        {
+            EndEtcd(member);
+            world.Time.After(TimeSpan.FromSeconds(50), Start);
+        }
+
+        void Start()
+        {
+            _withoutEtcd.Remove(world.Members[member]);
+            world.Members[member].EtcdUp = true;
+            world.Time.After(TimeSpan.FromSeconds(10), Crash);
+        }
+    }
+
+    /// <summary>A member's disk needs 8 s for each sync, which is too long for a vote.</summary>
+    public void SlowDisk(int member)
+    {
+        _withoutEtcd.Add(world.Members[member]);
+        world.Journal.SlowDisk(world.Members[member], TimeSpan.FromSeconds(8));
     }
 
     /// <summary>A member's machine.</summary>

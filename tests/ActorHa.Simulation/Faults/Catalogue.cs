@@ -12,6 +12,7 @@ public static class Catalogue
         .. HostFaults.All,
         .. NetworkFaults.All,
         .. JournalFaults.All,
+        .. JournalFaults.Lasting,
         .. ChassisFaults.All,
         .. VmFaults.All,
         .. OperatorFaults.All,

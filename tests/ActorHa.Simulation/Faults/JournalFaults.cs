@@ -44,6 +44,17 @@ internal static class JournalFaults
         new("watch silent", "journal", 3, Whom.Member, (_, m, _) => { m.WatchSilent = true; return () => m.WatchSilent = false; }),
     ];
 
+    /// <summary>A voter that works only now and then, or slowly. Only the reference sites have these.</summary>
+    public static readonly ImmutableArray<FaultKind> Lasting =
+    [
+        new("etcd keeps crashing", "journal", 0, Whom.Member, (w, m, f) => KeepCrashing(w, m, TimeSpan.FromSeconds(5 + (f.Salt % 40)))),
+        new("disk very slow", "journal", 0, Whom.Member, (w, m, _) =>
+        {
+            w.Journal.SlowDisk(m, TimeSpan.FromSeconds(8));
+            return () => w.Journal.SlowDisk(m, TimeSpan.Zero);
+        }),
+    ];
+
     /// <summary>One of them in one of six plans.</summary>
     public static IEnumerable<Fault> Draw(Random own, double within)
     {
@@ -63,6 +74,20 @@ internal static class JournalFaults
     public static void Upgrade(WorldModel w, SimMember m)
     {
         if (w.Journal.Upgrade(m)) m.CrashAgent(TimeSpan.FromSeconds(1));
+    }
+
+    private static Action KeepCrashing(WorldModel w, SimMember m, TimeSpan upFor)
+    {
+        var isOver = false;
+        Turn(isUp: false);
+        return () => m.EtcdUp = isOver = true;
+
+        void Turn(bool isUp)
+        {
+            if (isOver) return;
+            m.EtcdUp = isUp;
+            w.Time.After(isUp ? upFor : TimeSpan.FromSeconds(30), () => Turn(!isUp));
+        }
     }
 
     /// <summary>So many of the newest entries that every member has seen one of them: who has not, and hears nobody who has, is not protected (decision 0031).</summary>

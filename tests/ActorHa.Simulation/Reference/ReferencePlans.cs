@@ -59,7 +59,11 @@ public static class ReferencePlans
         [.. ConfigEdits.All.Concat(ConfigEdits.All.Except(ConfigEdits.OfSettings)).Select(kind => kind.Name)];
 
     /// <summary>Faults that nobody repairs before the end of a run.</summary>
-    private static readonly string[] Damages = ["first fence level dead", "first fence level dead", "etcd member down", "QDevice dead"];
+    private static readonly string[] Damages =
+    [
+        "first fence level dead", "first fence level dead", "etcd member down", "QDevice dead", "link cut", "link cut one way",
+        "etcd nearly full", .. JournalFaults.Lasting.Select(kind => kind.Name),
+    ];
 
     private static readonly Fate[] Fates =
         [Fate.Healed, Fate.Healed, Fate.Healed, Fate.Healed, Fate.Off, Fate.Isolated, Fate.Hung, Fate.Unplugged];

@@ -64,6 +64,7 @@ public sealed class ReferenceStory : IStoryCommands
         _seed = (int)site.Number(2);
         _site = new(site[1], [.. site.Rest[2..]]);
         _coverage.Follow(world);
+        if (_site.Definition.HasWatchdogs) WatchdogTermsCheck.Follow(world, _site.Definition);
         _site.Boot(world, _seed);
     }
 

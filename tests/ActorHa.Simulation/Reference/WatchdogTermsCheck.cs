@@ -1,0 +1,107 @@
+using ActorHa.Core;
+using ActorHa.Simulation.Everyday;
+using ActorHa.World;
+
+namespace ActorHa.Simulation.Reference;
+
+/// <summary>
+/// Checks the promises of one host's watchdog themselves, so that a run need not meet the accident that a broken promise allows.
+/// </summary>
+internal sealed class WatchdogTermsCheck
+{
+    /// <summary>The seconds after which a host must have noticed that a voter is damaged, and that its cable is dead.</summary>
+    private const int VoterNoticedWithin = 30, CableNoticedWithin = 70;
+
+    /// <summary>The seconds that a host needs to record other terms, if it can write.</summary>
+    private const int RecordsWithin = 20;
+
+    private static readonly TimeSpan SlowSync = TimeSpan.FromSeconds(5), LongFeeding = TimeSpan.FromSeconds(60);
+
+    private readonly WorldModel _world;
+    private readonly SimMember _host;
+    private readonly SimMember _other;
+    private readonly bool _hasCable;
+
+    /// <summary>Until when the host's last order let it feed, by the world's clock.</summary>
+    private Instant? _mayFeedUntil;
+
+    /// <summary>The seconds for which each of these has lasted without a break.</summary>
+    private int _withoutVoter, _withoutCable, _ableToRecord;
+
+    private long? _arming;
+
+    private WatchdogTermsCheck(WorldModel world, SimMember host, bool hasCable) =>
+        (_world, _host, _other, _hasCable) = (world, host, world.OtherHost(host, salt: 0), hasCable);
+
+    /// <summary>Begins to check both hosts.</summary>
+    public static void Follow(WorldModel world, EverydaySite site)
+    {
+        foreach (var host in world.Hosts)
+        {
+            var check = new WatchdogTermsCheck(world, host, site.HasSecondLink);
+            host.Gate += check.NoteOrder;
+            check._other.Gate += check.CheckProof;
+            check.LookEachSecond();
+        }
+    }
+
+    private bool NoteOrder(QuorumEffect effect)
+    {
+        if (effect is not HoldWatchdog { Order: var order }) return true;
+        var now = _world.Time.Now;
+        if (order.Mode == WatchdogMode.Feed) _mayFeedUntil = now + (order.Until - _host.Machine.Now);
+        else if (order.Mode != WatchdogMode.Leave && !(_mayFeedUntil < now)) _mayFeedUntil = now;
+        return true;
+    }
+
+    /// <summary>A host may stall for one timeout before its last feeding, and its timer then runs for another.</summary>
+    private bool CheckProof(QuorumEffect effect)
+    {
+        if (effect is not SendAppend append) return true;
+        if (_other.Mind?.State.Host(_host.Name) is not { Request: not null, Watchdog: { } armed }) return true;
+        var isProof = JournalCodec.Decode(append.Bytes.Span).Command == "watchdog-expired";
+        if (isProof && _world.Time.Now - _mayFeedUntil < armed.Timeout * 2) Breach("is proven off while it could still run");
+        return true;
+    }
+
+    private void LookEachSecond()
+    {
+        _world.Time.After(TimeSpan.FromSeconds(1), LookEachSecond);
+        var state = _world.Journal.State.Host(_host.Name);
+        var armed = state.Boot == _host.Machine.Boot ? state.Watchdog : null;
+        _withoutVoter = _world.Members.All(IsSoundVoter) || IsIsolated() ? 0 : _withoutVoter + 1;
+        _withoutCable = _hasCable && IsCableSeenDead() ? _withoutCable + 1 : 0;
+        _ableToRecord = state is { IsLiving: true, IsClosed: false } && CanRecord() ? _ableToRecord + 1 : 0;
+        var isNew = armed?.Index != _arming;
+        _arming = armed?.Index;
+        if (armed is null) return;
+
+        if (_mayFeedUntil - _world.Time.Now > armed.FeedFor * 1.01) Breach("may feed for longer than its recorded feed-for");
+        var couldHaveChosen = isNew || _ableToRecord > RecordsWithin;
+        if (couldHaveChosen && _withoutVoter > VoterNoticedWithin) Breach("is armed without a spare voter");
+        if (couldHaveChosen && _withoutCable > CableNoticedWithin && armed.FeedFor < LongFeeding)
+            Breach("has the short times without its cable");
+    }
+
+    private bool IsSoundVoter(SimMember voter) =>
+        voter is { EtcdUp: true, Machine.Runs: true }
+        && (voter == _host || _world.Network.Linked(_host, voter))
+        && _world.Journal.SyncTimeOf(voter) < SlowSync;
+
+    /// <summary>Its reset may be what frees its guests.</summary>
+    private bool IsIsolated() => _world.Members.Remove(_host)
+        .All(member => member.Mind is null || !_world.Network.Passes(member, _host) || !_world.Network.Passes(_host, member));
+
+    /// <summary>A host that is not heard at all says nothing about the cable.</summary>
+    private bool IsCableSeenDead() =>
+        !_world.Network.Passes(_other, _host, Network.Second)
+        && _world.Network.Passes(_other, _host)
+        && !_host.Deaf
+        && _world.Hosts.All(host => host is { Mind: not null, Machine.Runs: true });
+
+    private bool CanRecord() =>
+        _host is { Mind: { View.Quorate: true, ReadOnly: null }, Machine.Runs: true, MindStuck: false }
+        && _world.Journal.UnknownRate == 0;
+
+    private void Breach(string what) => _world.Audit.Breach("I3", $"{_host.Name} {what}");
+}
