@@ -53,6 +53,13 @@ public sealed class FakeTimeProvider : TimeProvider
         Interlocked.Exchange(ref _now, end);
     }
 
+    /// <summary>Moves time on while the process stands still. The timers fire afterwards, and all see the new time.</summary>
+    public void Stall(TimeSpan by)
+    {
+        Interlocked.Add(ref _now, by.Ticks);
+        Advance(TimeSpan.Zero);
+    }
+
     private FakeTimer? NextUntil(long end)
     {
         lock (_door)

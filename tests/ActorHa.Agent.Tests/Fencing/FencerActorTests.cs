@@ -119,9 +119,9 @@ public sealed class FencerActorTests
         // What the device owes is not waited for.
         Task SettledAsync() =>
             Eventually.True(() => stage.Mind.Unfinished == (Volatile.Read(ref owed) ? 1 : 0), "nobody has anything to do");
-        async Task LaterAsync(TimeSpan by, bool atOnce = false)
+        async Task LaterAsync(TimeSpan by)
         {
-            var step = atOnce ? by : TimeSpan.FromMilliseconds(10);
+            var step = TimeSpan.FromMilliseconds(10);
             for (var past = TimeSpan.Zero; past < by; past += step)
             {
                 await SettledAsync();
@@ -137,7 +137,8 @@ public sealed class FencerActorTests
         Volatile.Write(ref held, new TaskCompletionSource<PowerReading>());
         await LaterAsync(timers.Settle);
         Assert.Equal(1, offs);
-        await LaterAsync(TimeSpan.FromSeconds(4), atOnce: true);
+        time.Stall(TimeSpan.FromSeconds(4));
+        await SettledAsync();
         Assert.True(owed);
         var answered = held;
         (held, owed) = (null, false);
