@@ -13,7 +13,7 @@ namespace ActorHa.Agent.Notifications.Channels;
 /// <param name="Items">Its <see cref="Notice.Items"/>, which its own JSON leaves out.</param>
 public sealed record LocalMailRequest(Notice Notice, IReadOnlyList<Notice> Items);
 
-/// <summary>Mails root on the first host whose mail program takes it. A witness has no Proxmox VE, so it always asks a host.</summary>
+/// <summary>Mails root on the first host whose mail server runs. A witness has no Proxmox VE, so it always asks a host.</summary>
 internal sealed class LocalMailChannel
 {
     private const int MaxItemText = 200;
@@ -63,14 +63,10 @@ internal sealed class LocalMailChannel
     {
         var isConfigured = _site.Channels?.Values.Any(channel => channel.By == NotifyConfig.LocalMail) == true;
         if (!isConfigured) throw new BadCommandException("its configuration has no such channel");
-        if (!File.Exists(NotifyConfig.Sendmail)) throw new BadCommandException($"there is no {NotifyConfig.Sendmail}: install postfix");
-        var notice = request.Notice with { Items = request.Items };
         using var limit = new CancellationTokenSource(Timeout);
         try
         {
-            // The caller may be an actor, and the first mail loads a library.
-            var mail = await Task.Run(() => MailChannel.ForRoot(notice));
-            await CommandChannel.RunAsync([NotifyConfig.Sendmail, "-i", "root"], mail, notice, limit.Token);
+            await new LocalMailServer().SendAsync(request.Notice with { Items = request.Items }, limit.Token);
             return new(true, "");
         }
         catch (Exception e) when (e is NotificationDeliveryException or OperationCanceledException)
