@@ -7,6 +7,7 @@ using ActorHa.Core;
 using ActorHa.Hocon;
 using ActorHa.Ports;
 using ActorHa.Setup.Checks;
+using ActorHa.Setup.Watchdogs;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Systemd;

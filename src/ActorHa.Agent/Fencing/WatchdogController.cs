@@ -1,5 +1,6 @@
 using ActorHa.Core;
 using ActorHa.Ports;
+using ActorHa.Setup.Watchdogs;
 
 namespace ActorHa.Agent.Fencing;
 

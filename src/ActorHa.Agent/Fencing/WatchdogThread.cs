@@ -1,5 +1,6 @@
 using ActorHa.Core;
 using ActorHa.Ports;
+using ActorHa.Setup.Watchdogs;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -4,7 +4,7 @@ using ActorHa.Setup.Watchdogs;
 
 namespace ActorHa.Cli.Recovery;
 
-/// <summary>Keeps a host from leaving by force while only its agent prevents a reset.</summary>
+/// <summary>Keeps a host from leaving while only its agent prevents a reset.</summary>
 internal static class RunningWatchdogCheck
 {
     /// <summary>Why the agent must not be stopped for good; null if it may.</summary>
@@ -27,6 +27,19 @@ internal static class RunningWatchdogCheck
             if (timer.CanStop && timer.Path == configured && !areOthersOff) return Refusal(timer, "the other hosts may rely on it");
         }
         return null;
+    }
+
+    /// <summary>The same for a host whose agent runs, and whose guests can still be moved; null if it may leave.</summary>
+    /// <param name="machine">This machine.</param>
+    /// <param name="configured">The device of its configured watchdog; null = it has none.</param>
+    /// <param name="runtimeDirectory">The agent's, which names a timer that it still feeds after that has left the configuration.</param>
+    public static string? WhyNotRemove(LocalMachine machine, string? configured, string runtimeDirectory)
+    {
+        string?[] fed = [configured, new IdleWatchdogFile(machine.At(runtimeDirectory)).Read()?.Device];
+        var running = KernelWatchdog.All(machine).Where(timer => timer.IsRunning).FirstOrDefault(timer => fed.Contains(timer.Path));
+        if (running is null) return null;
+        return $"the watchdog {running.Path} runs until this host reboots, and would reset it without the agent: remove it from the "
+            + "configuration, and reboot this host while the cluster is protected and moves its guests live (docs/install.md, Uninstall)";
     }
 
     private static string Refusal(KernelWatchdog timer, string why) =>

@@ -30,10 +30,8 @@ internal sealed class MachineDeparture(CommandContext call, SetupMachine machine
         if (status.ConfigNumber == 0) return;
         var current = await call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel);
         var device = ClusterConfigReader.Parse(current.Text).Whole().Hosts.GetValueOrDefault(new(status.Member))?.Watchdog?.Device;
-        var state = call.Terminal.Host.At($"/sys/class/watchdog/{Path.GetFileName(device)}/state");
-        if (device is not null && File.Exists(state) && File.ReadAllText(state).Trim() == "active")
-            throw new SetupException(
-                $"the watchdog {device} still runs, and would reset this host: move or stop its guests, reboot it, and repeat this");
+        if (RunningWatchdogCheck.WhyNotRemove(call.Terminal.Host, device, machine.Settings().Qemu.RuntimeDir) is { } why)
+            throw new SetupException(why);
     }
 
     /// <summary>Leaves, and lets the hypervisors start guests without asking.</summary>

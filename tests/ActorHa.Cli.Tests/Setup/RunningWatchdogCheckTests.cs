@@ -27,6 +27,18 @@ public sealed class RunningWatchdogCheckTests
         Assert.Null(WhyNot(Site("watchdog {}") with { Observation = new(1) { WasProtected = false } }));
     }
 
+    [Theory]
+    [InlineData("active", true, true)]
+    [InlineData("active", false, false)]
+    [InlineData("inactive", true, false)]
+    public void A_host_whose_watchdog_has_left_the_configuration_is_removed_only_after_its_reboot(string timer, bool isFed, bool isRefused)
+    {
+        using var machine = new TestMachine();
+        machine.With("/sys/class/watchdog/watchdog0/state", timer).With("/sys/class/watchdog/watchdog0/nowayout", "1");
+        if (isFed) machine.With("/run/actorha/idle-watchdog", "/dev/watchdog0");
+        Assert.Equal(isRefused, RunningWatchdogCheck.WhyNotRemove(machine.Host, configured: null, "/run/actorha") is not null);
+    }
+
     private static ClusterState Site(string keys) => ClusterState.Empty with
     {
         ConfigNumber = 1,

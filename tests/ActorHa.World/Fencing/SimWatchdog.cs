@@ -29,6 +29,9 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     private bool _acting;
     private int _turning;
 
+    /// <summary>The driver has <c>nowayout</c>, which holds even after the watchdog has left the configuration.</summary>
+    private bool _cannotStop;
+
     /// <summary>Speed of the chip's clock against the world's.</summary>
     public double ChipRate { get; set; } = 1;
 
@@ -138,6 +141,7 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
                     if (Refuses) { Say(new WatchdogReport(WatchdogCondition.Failed, TimeSpan.Zero, "the driver refuses")); return; }
                     _allowedExpiries = WatchdogExpiries.Of(Identity, o.FirmwareCountsTwice);
                     (_open, _timeout) = (true, o.Timeout / _allowedExpiries);
+                    _cannotStop = o.Config is { NeedsNowayout: true };
                     Feed();
                     Say(new(WatchdogCondition.Live, o.Timeout, $"{o.Config?.Device}, {_timeout.TotalSeconds:0} s")
                     {
@@ -153,7 +157,7 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
                 Act(life, FeedOrFail);
                 break;
             case { Mode: WatchdogMode.Release } o when _open:
-                if (o.Config is { NeedsNowayout: true }) { Act(life, KeepIdle); break; }
+                if (_cannotStop || o.Config is { NeedsNowayout: true }) { Act(life, KeepIdle); break; }
                 (_due, _open) = (null, false);
                 Say(WatchdogReport.Closed);
                 break;

@@ -1,6 +1,6 @@
 using ActorHa.Core;
 
-namespace ActorHa.Agent.Fencing;
+namespace ActorHa.Setup.Watchdogs;
 
 /// <summary>
 /// Names the watchdog that an agent has released in this boot, but could not stop. The next agent finds it here if the journal cannot be
