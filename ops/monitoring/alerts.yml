@@ -20,11 +20,11 @@ groups:
           description: Run actorha alarm not-quorate.
 
       - alert: ActorHaVmDown
-        expr: min by (job, vm) ((actorha_vm_running < actorha_vm_wanted) and on (job, instance) actorha_quorate == 1)
+        expr: max by (job, vm) (actorha_vm_down == 1 and on (job, instance) actorha_quorate == 1)
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.vm }} is not running"
+          summary: "{{ $labels.vm }} is down"
           description: Run actorha status.
 
       - alert: ActorHaHostNotProtected

@@ -32,7 +32,7 @@ public static class ExitCodes
              status: maintenance is on
              status: the cluster is in observe mode
              status: a host is not online, may not run VMs yet, or cannot be fenced
-             status: a VM that should be running is lost, waiting or failed
+             status: a VM that should be running is down
              status: any member has an alarm, except one of these: failback, history-not-kept, job-failing, late-beats,
                long-operation, mailbox-full, many-entries, nobody-is-told, not-in-site, placement-rule, processor-short,
                redundancy-lost, slow-disk, start-order, state-not-kept

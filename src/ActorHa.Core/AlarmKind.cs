@@ -189,7 +189,6 @@ public enum AlarmKind
     GuestUnchecked,
 
     /// <summary>A running VM cannot use its disks.</summary>
-    [Severity(AlarmSeverity.Urgent)]
     StorageLost,
 
     /// <summary>All VMs were stopped by <c>actorha cluster stop</c>.</summary>

@@ -48,10 +48,19 @@ internal static class ConfigCommand
             $"{c.Operator} applied configuration {number}{notes}{released}{unsent.Note}{disks.Notes}{mode}{guests}",
             [
                 .. unsent.Events,
-                .. returning, .. GiveBackRules.Before(s, v, c), applied, .. takenOut, .. disks.Events, .. observes,
+                .. returning, .. GiveBackRules.Before(s, v, c), applied, .. Changes(s, v, applied),
+                .. takenOut, .. disks.Events, .. observes,
                 .. removals, .. stopped.SelectMany(vm => NewGuests.KeepStopped(vm, c.Operator)),
                 .. number == 1 ? Signatures.Beginning(s, v) : TrustRules.Revocation(s, c),
                 .. number == 1 ? c.FromBackup : [],
             ]);
+    }
+
+    /// <summary>The description never keeps a configuration from being applied.</summary>
+    private static List<ConfigurationChanged> Changes(ClusterState s, View v, ConfigurationApplied applied)
+    {
+        if (s.ConfigNumber == 0 || !s.AllRunThisRelease()) return [];
+        List<ConfigurationChanged> changes = [.. v.ChangesBetween(s.Config, applied.Apply(s, s.Index + 1).Config)];
+        return changes.Count > 0 && JournalCodec.WhyTooLarge([applied, .. changes]) is null ? changes : [];
     }
 }

@@ -90,11 +90,11 @@ internal sealed class Derived(ClusterState state)
     /// <summary>VMs with an open operation.</summary>
     public VmName[] Operated => _operated ??= [.. state.Vms.Keys.Where(vm => state.OperationOf(vm) is not null)];
 
-    /// <summary>Monitored VMs whose guests have failed, and that still run or are being stopped.</summary>
+    /// <summary>VMs whose guests have failed, and that still run or are being stopped.</summary>
     public KeyValuePair<VmName, VmState>[] FailedGuests => _failedGuests ??= Array.FindAll(Vms, vm =>
-        vm.Value.Health?.Failure is not null
+        vm.Value.Health?.Failure is { } failure
         && state.PhaseOf(vm.Key) is VmPhase.Active or VmPhase.Stopping
-        && state.Config.Vms.GetValueOrDefault(vm.Key)?.Health is not null);
+        && HealthRules.IsMonitored(state.Config.Vms.GetValueOrDefault(vm.Key), failure));
 
     /// <summary>Configured VMs of whose disks the hosts may have different copies.</summary>
     public VmName[] WithCopies => _withCopies ??=

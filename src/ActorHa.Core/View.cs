@@ -90,6 +90,9 @@ public sealed record View
     /// <summary>Reads the disks out of a VM's definition.</summary>
     public DiskReader DisksOf { get; init; } = static (_, _) => DiskSet.Empty;
 
+    /// <summary>Says for the history how a configuration differs from the one before it.</summary>
+    public Func<ClusterConfig, ClusterConfig, IEnumerable<ConfigurationChanged>> ChangesBetween { get; init; } = static (_, _) => [];
+
     /// <summary>Signs entries and checks those of others; null = this member can do neither.</summary>
     public IJournalKeys? Keys { get; init; }
 

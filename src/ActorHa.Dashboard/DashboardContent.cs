@@ -79,12 +79,12 @@ internal sealed class DashboardContent : IDisposable
 
     public async Task<byte[]> ProgressAsync(DashboardAction action, long entry)
     {
-        var history = await await _worker.RunAsync(() => _source.HistoryAsync(new(null, null, null, null, null)));
+        var entries = await _worker.RunAsync(() => _source.EntriesFrom(entry));
         return await OfPictureAsync(picture => _renderer.Render<ProgressPage>(new(Frame(picture, mayAct: true))
         {
             [nameof(ProgressPage.Action)] = action,
             [nameof(ProgressPage.Entry)] = entry,
-            [nameof(ProgressPage.History)] = history,
+            [nameof(ProgressPage.Entries)] = entries,
         }));
     }
 

@@ -38,6 +38,7 @@ internal sealed partial class DashboardRoutes(
             {
                 DashboardBusyException or TimeoutException => (503, "The dashboard is busy. Try again in a moment."),
                 TooManyAttemptsException => (429, e.Message),
+                BadFilterException => (400, e.Message),
                 BadHttpRequestException or InvalidDataException => (400, "The request cannot be read."),
                 _ => (500, "Internal error: see the agent's log."),
             };
@@ -63,6 +64,7 @@ internal sealed partial class DashboardRoutes(
     {
         var mayAct = user.Role == DashboardRole.Operator;
         if (path == "/") await SendAsync(context, 200, Html, (await content.OverviewAsync(mayAct).WaitAsync(ContentTimeout)).Html);
+        else if (path == "/act" && !mayAct) await access.RefuseViewerAsync(context);
         else if (path == "/act") await new ActionRoutes(content).AnswerAsync(context, user);
         else if (path == "/history") await SendAsync(context, Html, content.HistoryAsync(HistoryForm.Of(context.Request.Query)));
         else if (path == "/guest" && HistoryForm.Of(context.Request.Query) is { Vm.Length: > 0 } guest)

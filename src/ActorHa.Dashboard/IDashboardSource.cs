@@ -21,6 +21,9 @@ public interface IDashboardSource
 
     /// <summary>The newest entries of the journal that pass a filter.</summary>
     Task<HistoryDto> HistoryAsync(HistoryFilter filter);
+
+    /// <summary>The entries of the present journal from this index on, oldest first, or the first thousand of them.</summary>
+    IReadOnlyList<JournalEntry> EntriesFrom(long index);
 }
 
 /// <summary>The cluster at one moment, as one member sees it.</summary>
@@ -46,6 +49,9 @@ public sealed record DashboardSnapshot(StatusDto Status, ForecastDto Forecast)
     /// <summary>Whether the cluster would accept an action now. Each call runs the command's rules.</summary>
     public Func<DashboardAction, bool> Accepts { get; init; } = _ => true;
 
+    /// <summary>What a standby of a host would still move.</summary>
+    public Func<string, IReadOnlyList<PlannedMoveDto>> StandbyPlanOf { get; init; } = _ => [];
+
     /// <summary>The configuration in force.</summary>
     public ClusterConfig Config { get; init; } = ClusterConfig.None;
 
@@ -70,11 +76,17 @@ public sealed record FenceDevice(string Name, IReadOnlyList<string> Hosts);
 /// <summary>Which entries the history page shows. Null means any.</summary>
 /// <param name="Vm">Only about this VM.</param>
 /// <param name="Host">Only about this member.</param>
-/// <param name="Kind">Only events whose name contains this word.</param>
+/// <param name="Kinds">Only events whose name contains one of these words; empty = any.</param>
 /// <param name="Since">Only from then on.</param>
 /// <param name="Until">Only before then.</param>
-public sealed record HistoryFilter(string? Vm, string? Host, string? Kind, DateTimeOffset? Since, DateTimeOffset? Until)
+public sealed record HistoryFilter(string? Vm, string? Host, IReadOnlyList<string> Kinds, DateTimeOffset? Since, DateTimeOffset? Until)
 {
     /// <summary>How many entries one page has.</summary>
     public const int PageSize = 50;
+
+    /// <summary>The page that ends before this <see cref="HistoryEntryDto.Position"/>.</summary>
+    public long? Before { get; init; }
+
+    /// <summary>The page that begins after this <see cref="HistoryEntryDto.Position"/>.</summary>
+    public long? Behind { get; init; }
 }

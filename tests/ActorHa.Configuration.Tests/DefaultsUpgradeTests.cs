@@ -22,11 +22,13 @@ public sealed class DefaultsUpgradeTests
             "policies.witness-fences: yes → no",
             "hosts.ash.watchdog: /dev/watchdog0, 10s, takeover within 1m → "
                 + "/dev/watchdog0, 10s, fed for 65s without a majority, takeover within 127s",
-            "stop-grace of mail, news: 1m → from its hypervisor",
-            "wait-for-host of mail, news: 0ms → 3m",
-            "the witness no longer uses the fence passwords: change them, because it has had them",
+            "vms.mail.stop-grace: 1m → from its hypervisor",
+            "vms.mail.wait-for-host: 0ms → 3m",
+            "vms.news.stop-grace: 1m → from its hypervisor",
+            "vms.news.wait-for-host: 0ms → 3m",
         ];
-        Assert.Equal(expected, upgrade.Notes);
+        Assert.Equal(expected, ConfigHistory.Between(Stored(keys), upgrade.Read.Whole()).SelectMany(changed => changed.Changes));
+        Assert.Equal(["the witness no longer uses the fence passwords: change them, because it has had them"], upgrade.Notes);
         Assert.Equal(SiteDefaultsTests.File(keys), upgrade.Read.Text);
     }
 
@@ -48,7 +50,6 @@ public sealed class DefaultsUpgradeTests
     {
         var upgrade = Upgrade($"{Replicated}\n  {comment}\n  {KeepIfRoom}");
         Assert.Equal(stays, upgrade.Read.Whole().Policies.UnsentWrites == UnsentWritesPolicy.KeepIfRoom);
-        Assert.Equal(!stays, upgrade.Notes.Contains("policies.unsent-writes: keep-if-room → keep"));
     }
 
     [Fact]

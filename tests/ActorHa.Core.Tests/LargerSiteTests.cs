@@ -14,8 +14,8 @@ public sealed class LargerSiteTests
         OneOfFourIsOff().Sees(A, Verdict.Silent).Decides().ThenRecords<FenceRequested>(r => r.Host == A && r.LeavesHalf);
 
     [Fact]
-    public void A_request_that_leaves_a_majority_contains_nothing_new() =>
-        FourHosts().Sees(A, Verdict.Silent).Decides().ThenRecords<FenceRequested>(r => SchemaAdditions.In(r).Count == 0);
+    public void A_request_that_leaves_a_majority_does_not_say_so() =>
+        FourHosts().Sees(A, Verdict.Silent).Decides().ThenRecords<FenceRequested>(r => r.Host == A && !r.LeavesHalf);
 
     [Fact]
     public void A_host_that_still_responds_is_fenced_only_if_a_majority_stays() =>

@@ -23,12 +23,13 @@ internal sealed class Browser(IPlaywright playwright, IBrowser chromium, string?
         return new(playwright, chromium, password);
     }
 
-    public async Task<IPage> OpenAsync(Uri url, int width = Desktop, ColorScheme scheme = ColorScheme.Light)
+    public async Task<IPage> OpenAsync(Uri url, int width = Desktop, ColorScheme scheme = ColorScheme.Light, string? timeZone = null)
     {
         var page = await chromium.NewPageAsync(new()
         {
             ViewportSize = new() { Width = width, Height = 800 },
             ColorScheme = scheme,
+            TimezoneId = timeZone,
             IgnoreHTTPSErrors = true,
         });
         page.SetDefaultTimeout(60_000);

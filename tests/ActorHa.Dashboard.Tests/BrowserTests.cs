@@ -61,7 +61,7 @@ public sealed class BrowserTests
         var page = await browser.OpenAsync(server.Url, Browser.Phone, ColorScheme.Dark);
         await Expect(page.Locator("[data-vm]")).ToHaveCountAsync(200);
 
-        Change("vm199", vm => vm with { State = Ports.Api.VmState.Failed });
+        Change("vm199", vm => vm with { State = Ports.Api.VmState.Failed, Condition = Core.GuestCondition.NeedsPerson });
         await Expect(page.Locator("[data-vm]").First).ToContainTextAsync("failed");
 
         for (var i = 0; i < 20 && await page.Locator("#find:focus").CountAsync() == 0; i++) await page.Keyboard.PressAsync("Tab");

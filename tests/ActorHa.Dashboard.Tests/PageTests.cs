@@ -1,4 +1,5 @@
 using System.Text;
+using ActorHa.Core;
 using ActorHa.Dashboard.Monitoring;
 using ActorHa.Dashboard.Pages;
 using ActorHa.Ports.Api;
@@ -73,8 +74,25 @@ public sealed class PageTests
     public void Maintenance_has_not_begun_while_a_watchdog_is_armed()
     {
         var status = Pictures.Healthy().Status with { Maintenance = new(true) { ArmedHosts = ["pve1"] } };
-        var (_, sentence) = DashboardActionText.Progress(new(DashboardActionKind.MaintenanceOn), status, status.Index);
-        Assert.StartsWith("A watchdog can still reset pve1", sentence);
+        var progress = ActionProgress.Of(new(DashboardActionKind.MaintenanceOn), Pictures.Healthy() with { Status = status }, 1, []);
+        Assert.StartsWith("A watchdog can still reset pve1", progress.Sentence);
+    }
+
+    /// <summary>Proxmox VE's migration ends before the target has adopted the guest.</summary>
+    [Theory]
+    [InlineData(true, "Done")]
+    [InlineData(false, "Not done")]
+    public void A_move_that_is_dropped_has_failed_unless_its_migration_has_ended(bool hasMigrated, string answer)
+    {
+        var (vm, target) = (new VmName("vm000"), new MemberName("pve2"));
+        var dropped = new VmMoveDropped(vm, "why");
+        var blank = new JournalEntry(1, 2, "", target, DateTimeOffset.UnixEpoch, "", "", [], "", "", []);
+        var first = blank with { Events = hasMigrated ? [new VmMigrationEnded(vm), dropped] : [dropped] };
+        var second = blank with { Index = 3, Events = [new VmAdopted(vm, target, new(1), new(9), 7)] };
+
+        var progress = ActionProgress.Of(new(DashboardActionKind.Move, vm.Value, target.Value), Pictures.Healthy(), 1, [first, second]);
+
+        Assert.Equal(answer, progress.Label.Text);
     }
 
     [Fact]

@@ -42,7 +42,10 @@ internal static class Pictures
     public static DashboardSnapshot Troubled(int vms = 4, string text = "")
     {
         var picture = Healthy(vms, text);
-        var waiting = new VmDto($"tickets{text}", 1, true, VmState.Waiting, null, 0, Then, $"waits for memory{text}", 4096, true);
+        var waiting = new VmDto($"tickets{text}", 1, true, VmState.Waiting, null, 0, Then, $"waits for memory{text}", 4096, true)
+        {
+            Condition = GuestCondition.NeedsPerson,
+        };
         return picture with
         {
             Guests = [.. picture.Guests, Listed(waiting)],
@@ -74,7 +77,7 @@ internal static class Pictures
         const string Silent = "Its BMC does not answer";
         var picture = WithBmcs(6);
         var (status, members) = (picture.Status, picture.Status.Members);
-        var vms = status.Vms.Select(vm => vm.Host == "pve1" ? vm with { State = VmState.Waiting, Reason = Silent } : vm).ToList();
+        var vms = status.Vms.Select(vm => vm.Host == "pve1" ? Lost(vm) : vm).ToList();
         status = status with
         {
             Situation = new("pve1", "3 VMs are down", $"pve1 has stopped responding. {Silent}.", "actorha fence confirm pve1", true),
@@ -85,6 +88,8 @@ internal static class Pictures
         };
         FindingDto[] findings = [new("fencing", "pve1", true, Silent, "") { Folded = true }, .. picture.Findings];
         return picture with { Status = status, Guests = [.. vms.Select(Listed)], Findings = findings };
+
+        static VmDto Lost(VmDto vm) => vm with { State = VmState.Waiting, Condition = GuestCondition.NeedsPerson, Reason = Silent };
     }
 
     public static HistoryDto History(string text = "") => new(

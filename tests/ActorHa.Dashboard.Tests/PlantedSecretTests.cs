@@ -154,6 +154,22 @@ public sealed class PlantedSecretTests : IDisposable
         Assert.Contains("/srv/vms/lists.img", await client.GetStringAsync("/guest?vm=lists"));
     }
 
+    [Fact]
+    public void The_history_names_each_changed_key_under_its_guest_and_no_secret()
+    {
+        var changed = ClusterConfigReader.Parse(Cluster.Replace(Secret, $"{Secret}x").Replace("memory = 64M", "memory = 96M")).Whole();
+        var lines = ConfigHistory.Between(_planted, changed).ToDictionary(some => $"{some.Vm}", some => some.Changes);
+
+        AssertNoSecret(string.Join('\n', lines.Values.SelectMany(some => some)));
+        Assert.Superset(
+            new HashSet<string>
+            {
+                "vms.lists.memory: 64M → 96M", "vms.lists.definition: changed", "vms.lists.health.probes.web: changed",
+            },
+            lines["lists"].ToHashSet());
+        Assert.Contains("notify.chat.url: changed", lines[""]);
+    }
+
     /// <summary>Host names are printed in lowercase.</summary>
     private static void AssertNoSecret(string text) =>
         Assert.DoesNotContain(Secret, text, StringComparison.OrdinalIgnoreCase);

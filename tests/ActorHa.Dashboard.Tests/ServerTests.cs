@@ -12,6 +12,7 @@ public sealed class ServerTests
         var well = Pictures.Healthy();
         DashboardSnapshot First(Func<HostForecastDto, HostForecastDto> change) =>
             well with { Forecast = well.Forecast with { Hosts = [change(well.Forecast.Hosts[0]), well.Forecast.Hosts[1]] } };
+        var down = new SituationDto("", "tickets is down", "It waits for memory.", null, AreGuestsDown: true);
         return new()
         {
             { "all is well", well, "Yes" },
@@ -19,7 +20,7 @@ public sealed class ServerTests
             { "a VM has no room", First(host => host with { Vms = [new("a", null, null, "", Intended: false)] }), "No" },
             { "a BMC", First(host => host with { Caveat = "it dies with its host" }), "After a crash or a hang, yes" },
             { "it starts", well with { Status = well.Status with { Starting = true, Quorate = false } }, "Starting" },
-            { "a VM is down already", Pictures.Troubled(), "No" },
+            { "a VM is down already", well with { Status = well.Status with { Situation = down } }, "tickets is down" },
             { "observe mode", well with { Status = well.Status with { Observing = true } }, "No" },
             { "no quorum", well with { Status = well.Status with { Quorate = false } }, "Unknown" },
         };
@@ -87,16 +88,39 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public async Task Filters_reach_the_agent_and_what_is_not_understood_means_any()
+    public async Task Filters_reach_the_agent_and_pages_go_both_ways_by_position()
+    {
+        await using var server = await TestServer.StartAsync();
+        server.History = server.History with { Entries = [server.History.Entries[0] with { Position = 39 }] };
+        using var client = server.Client();
+        var page = await client.GetStringAsync("/history?vm=vm001&host=pve1&kind=fence&hours=24&to=2099-01-02T03:04%2B01:00");
+        var to = new DateTimeOffset(2099, 1, 2, 2, 4, 0, TimeSpan.Zero);
+        Assert.Equal(("vm001", "pve1", "fence"), (server.LastFilter!.Vm, server.LastFilter.Host, server.LastFilter.Kinds.Single()));
+        Assert.InRange(DateTimeOffset.UtcNow - server.LastFilter.Since!.Value, TimeSpan.FromHours(24), TimeSpan.FromHours(25));
+
+        page = await FollowAsync("Older");
+        Assert.Equal(("vm001", to, 39), (server.LastFilter.Vm, server.LastFilter.Until, server.LastFilter.Before));
+        await FollowAsync("Newer");
+        Assert.Equal((to, null, 39), (server.LastFilter.Until, server.LastFilter.Before, server.LastFilter.Behind));
+
+        Task<string> FollowAsync(string link) =>
+            client.GetStringAsync(WebUtility.HtmlDecode(Regex.Match(page, $"href=\"([^\"]*)\">{link}").Groups[1].Value));
+    }
+
+    [Theory]
+    [InlineData("kind=%00x", "kind: found")]
+    [InlineData("hours=-99999999999", "hours: found \"-99999999999\", expected one of 1, 24")]
+    [InlineData("from=soon", "from: found \"soon\", expected a time")]
+    [InlineData("from=2027-03-02&to=2027-03-01", "expected a time after")]
+    [InlineData("older-than=-1", "expected a number")]
+    [InlineData("vm=a&vm=b", "expected one value")]
+    [InlineData("guest=mail", "filter: found \"guest\", expected one of vm, host")]
+    public async Task A_filter_that_is_not_understood_is_refused(string query, string why)
     {
         await using var server = await TestServer.StartAsync();
         using var client = server.Client();
-        var page = await client.GetStringAsync("/history?vm=vm001&host=pve1&kind=fence&hours=24");
-        Assert.Equal(("vm001", "pve1", "fence"), (server.LastFilter!.Vm, server.LastFilter.Host, server.LastFilter.Kind));
-        Assert.InRange(DateTimeOffset.UtcNow - server.LastFilter.Since!.Value, TimeSpan.FromHours(24), TimeSpan.FromHours(25));
-        await client.GetStringAsync(WebUtility.HtmlDecode(Regex.Match(page, "href=\"([^\"]*)\">Older").Groups[1].Value));
-        Assert.Equal(("vm001", server.History.Entries[0].When), (server.LastFilter.Vm, server.LastFilter.Until));
-        await client.GetStringAsync("/history?kind=%00&hours=-99999999999&before=soon");
-        Assert.Equal(new HistoryFilter(null, null, null, null, null), server.LastFilter);
+        using var answer = await client.GetAsync($"/history?{query}");
+        Assert.Equal((HttpStatusCode.BadRequest, null), (answer.StatusCode, server.LastFilter));
+        Assert.Contains(why, await answer.Content.ReadAsStringAsync());
     }
 }

@@ -122,6 +122,8 @@ internal sealed class TestServer : TimeProvider, IDashboardSource, IAsyncDisposa
         return Task.FromResult(History);
     }
 
+    public IReadOnlyList<JournalEntry> EntriesFrom(long index) => [];
+
     public async ValueTask DisposeAsync()
     {
         await StopAsync();

@@ -5,14 +5,10 @@ tests:
     input_series:
       - { series: 'actorha_quorate{job="actorha", instance="a"}', values: 0x20 }
       - { series: 'actorha_quorate{job="actorha", instance="b"}', values: 1x20 }
-      - { series: 'actorha_vm_wanted{job="actorha", instance="a", vm="mail"}', values: 1x20 }
-      - { series: 'actorha_vm_running{job="actorha", instance="a", vm="mail"}', values: 0x20 }
-      - { series: 'actorha_vm_wanted{job="actorha", instance="b", vm="mail"}', values: 1x20 }
-      - { series: 'actorha_vm_running{job="actorha", instance="b", vm="mail"}', values: 1x20 }
-      - { series: 'actorha_vm_wanted{job="actorha", instance="b", vm="lists"}', values: 1x20 }
-      - { series: 'actorha_vm_running{job="actorha", instance="b", vm="lists"}', values: 0x20 }
-      - { series: 'actorha_vm_wanted{job="actorha", instance="b", vm="stopped"}', values: 0x20 }
-      - { series: 'actorha_vm_running{job="actorha", instance="b", vm="stopped"}', values: 0x20 }
+      - { series: 'actorha_vm_down{job="actorha", instance="a", vm="mail"}', values: 1x20 }
+      - { series: 'actorha_vm_down{job="actorha", instance="b", vm="mail"}', values: 0x20 }
+      - { series: 'actorha_vm_down{job="actorha", instance="b", vm="lists"}', values: 1x20 }
+      - { series: 'actorha_vm_down{job="actorha", instance="b", vm="stopped"}', values: 0x20 }
       - { series: 'actorha_forecast_stranded_vms{job="actorha", instance="b", host="pve1"}', values: 2x20 }
       - { series: 'actorha_forecast_stranded_vms{job="actorha", instance="b", host="pve2"}', values: 0x20 }
     alert_rule_test:
@@ -21,7 +17,7 @@ tests:
         alertname: ActorHaVmDown
         exp_alerts:
           - exp_labels: { job: actorha, vm: lists, severity: critical }
-            exp_annotations: { summary: lists is not running, description: Run actorha status. }
+            exp_annotations: { summary: lists is down, description: Run actorha status. }
       - eval_time: 20m
         alertname: ActorHaFailoverWouldBeIncomplete
         exp_alerts:

@@ -17,6 +17,10 @@ public sealed record Mutant(string Name, string Sentence, string Member, string 
 
     /// <summary>A scenario whose expectations it breaks. Only that is played against it.</summary>
     public string? Story { get; init; }
+
+    /// <summary>A reference site whose search must find it. Only that is played against it.</summary>
+    public string? Site { get; init; }
+
     /// <summary>Reads a file.</summary>
     /// <exception cref="FormatException">It lacks a part.</exception>
     public static Mutant Read(string path)
@@ -38,7 +42,7 @@ public sealed record Mutant(string Name, string Sentence, string Member, string 
             string.Join('\n', lines[(find + 1)..replace]),
             string.Join('\n', lines[(replace + 1)..end]),
             After(SeenBy))
-        { Fault = After("FAULT "), Story = After("STORY ") };
+        { Fault = After("FAULT "), Story = After("STORY "), Site = After("SITE ") };
     }
 
     /// <summary>All of a repository, by name.</summary>

@@ -1,5 +1,6 @@
 using ActorHa.Core;
 using ActorHa.Simulation.Everyday;
+using ActorHa.World;
 
 namespace ActorHa.Simulation.Tests;
 
@@ -110,13 +111,41 @@ public sealed class EverydayTests
         Assert.Contains(HarmKind.WrongAdvice, Unlisted(Prices.Fence | Prices.Majority | Prices.BootWait));
     }
 
-    /// <summary>An operator's stop rightly causes no message, but the check sees only a guest that is down.</summary>
     [Fact]
     public void A_guest_that_stays_down_without_a_message_fails_the_table()
     {
-        var stop = new EverydayEvent("", "", controls => controls.World.Admin.Command(new WantVm(new("mail"), false, "operator")));
-        var result = Comparison.Of(EverydaySite.All.Single(site => site.Name == "chassis"), stop);
-        Assert.StartsWith("mail is down, and nobody is told", result.Protected.WrongMessage, StringComparison.Ordinal);
+        var unheard = new EverydayEvent("", "", controls =>
+        {
+            var s = controls.World.Journal.State;
+            controls.World.Admin.Command(new ApplyConfig("text", "mute", s.Config with { Notify = s.Config.Notify.Clear() }, null, "ann"));
+            controls.After(5, () => controls.PullCord(0, seconds: 600));
+        });
+        var result = Comparison.Of(EverydaySite.All.Single(site => site.Name == "chassis"), unheard);
+        Assert.Contains("voice is down, and nobody is told", result.Protected.Breach, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("chassis", "blogs")]
+    [InlineData("small-pcs", "mail")]
+    public void A_guest_that_goes_down_long_after_the_majority_was_lost_is_named_in_a_subject(string site, string guest)
+    {
+        var happening = new EverydayEvent("", "", controls =>
+        {
+            var world = controls.World;
+            if (guest == "blogs") Array.ForEach([0, SiteControls.Witness], controls.EndEtcd);
+            else Array.ForEach([1, SiteControls.Witness], member => controls.Machine(member).Supply.SetCord(isIn: false));
+            controls.After(600, () =>
+            {
+                world.Say("event", "the second");
+                if (guest == "blogs") controls.Machine(1).Supply.SetCord(isIn: false);
+                else WorldModel.EndVm(world.Hosts[0], world.Hosts[0].Hypervisor.ProcessOf(new(guest))!, byGuest: false);
+            });
+        });
+        var result = Comparison.Of(EverydaySite.All.Single(one => one.Name == site), happening);
+
+        Assert.Null(result.Protected.Breach);
+        var later = result.Story.SkipWhile(line => !line.EndsWith("the second", StringComparison.Ordinal));
+        Assert.Matches($"ALARM: .*{guest}.* down", Assert.Single(later, line => line.Contains("ALARM", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -42,21 +42,27 @@ internal static class HistoryRoute
         var answer = history.Find(question);
         var end = answer.Entries.Count > 0 ? HistoryQuery.PositionOf(answer.Entries[^1].Entry) : 0;
         var next = question.IsForward && answer.More ? end : Math.Max(end, head.Position);
-        return new HistoryDto([.. answer.Entries.Select(Entry)], head.Index, next, answer.More, answer.Missing, question.Chooses);
+        List<HistoryEntryDto> entries = [.. answer.Entries.Select(found => Entry(found, question.Vm))];
+        return new HistoryDto(entries, head.Index, next, answer.More, answer.Missing, question.Chooses);
     }
 
-    private static HistoryEntryDto Entry(HistoryMatch found)
+    private static HistoryEntryDto Entry(HistoryMatch found, string? vm)
     {
         var e = found.Entry;
         var because = SecretOptions.WithoutDiskLogins(e.Because);
         var evidence = e.Evidence.Select(SecretOptions.WithoutDiskLogins);
         var events = e.Events.Select(Print).Select(SecretOptions.WithoutDiskLogins);
+        List<string> changes = [.. e.Events.OfType<ConfigurationChanged>().Where(IsWanted).SelectMany(changed => changed.Changes)];
         return new(e.Index, e.When, e.Who.Value, e.Command, because, [.. evidence], [.. events], found.Learned, found.IsLost)
         {
             Drill = e.Events.Select(DrillResultOf).FirstOrDefault(result => result is not null),
             Step = JournalEntryStepMapper.Of(e.Events),
             LossSeconds = e.Events.OfType<VmSourceChanged>().Max(change => change.Loss?.TotalSeconds),
+            Position = HistoryQuery.PositionOf(e),
+            Changes = changes.Count > 0 ? changes : null,
         };
+
+        bool IsWanted(ConfigurationChanged changed) => vm is null || changed.Vm?.Value == vm;
     }
 
     private static DrillResultDto? DrillResultOf(Event e) => e switch

@@ -9,9 +9,6 @@ internal sealed class HostOutage(ClusterState s, View v, ClusterReadModel readMo
     /// <summary>After this time, a host that was taken away on purpose is missed like any other.</summary>
     public static readonly TimeSpan PlannedFor = TimeSpan.FromMinutes(20);
 
-    /// <summary>An entry has the time of its writer's clock.</summary>
-    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(2);
-
     private readonly HostState _state = s.Host(host);
 
     /// <summary>Whether a person has taken the host away a short while ago: by a drill, a power-off, or a shutdown in standby.</summary>
@@ -36,15 +33,6 @@ internal sealed class HostOutage(ClusterState s, View v, ClusterReadModel readMo
         Newest.LastOrDefault(ProvesHostOff) is { } proof ? PastFailover.Read(proof, Newest, s.Config.Timers) : null;
 
     private IReadOnlyList<JournalEntry> Newest => readModel.NewestEntries();
-
-    /// <summary>How much longer than the timers demand the host was silent before its fence was requested, as in maintenance.</summary>
-    public TimeSpan FenceDelay(PastFailover? failover)
-    {
-        if (failover is null || v.Peer(host).HeardAt is not { } heard) return TimeSpan.Zero;
-        var silence = v.Now - heard - (v.Wall - failover.Request.When);
-        var delay = silence - failover.Noticed;
-        return delay > ClockTolerance ? delay : TimeSpan.Zero;
-    }
 
     public static string Describe(MemberName host, FenceReason reason, bool wasOff) => reason switch
     {

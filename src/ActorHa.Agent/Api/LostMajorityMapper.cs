@@ -1,11 +1,11 @@
 using ActorHa.Core;
 using ActorHa.Ports.Api;
-using VmState = ActorHa.Ports.Api.VmState;
 
 namespace ActorHa.Agent.Api;
 
 /// <summary>The headline of a member without a majority, from the last state that it has read.</summary>
-internal sealed class LostMajorityMapper(ClusterState s, View v, StatusDto status, IReadOnlyDictionary<MemberName, bool> reached)
+internal sealed class LostMajorityMapper(
+    ClusterState s, View v, StatusDto status, DownGuestList down, IReadOnlyDictionary<MemberName, bool> reached)
 {
     /// <summary>Until the journal has been read once, there are no verdicts.</summary>
     private readonly List<MemberName> _missing = s.ConfigNumber == 0
@@ -19,30 +19,13 @@ internal sealed class LostMajorityMapper(ClusterState s, View v, StatusDto statu
     {
         get
         {
-            var down = status.Vms.Where(IsDown).ToList();
             var (next, command) = NextStep();
-            string?[] sentences = [Cause(), .. down.Count > 0 ? Whereabouts(down) : [], .. Powered(), Consequence(), next];
-            var detail = string.Join(' ', sentences.OfType<string>());
-            List<string> names = [.. down.Select(vm => vm.Name).Union(LastKnownGuests)];
-            return new SituationDto(v.Self.Value, Headline(names), detail, command, names.Count > 0)
+            string[] sentences = [Cause(), .. Whereabouts(), .. Powered(), Consequence(), next];
+            var guests = down.Headline(alsoUncertain: LastKnownGuests);
+            var headline = $"{(guests is null ? "" : $"{guests}, and ")}{v.Self} has no majority";
+            return new SituationDto(v.Self.Value, headline, string.Join(' ', sentences), command, guests is not null)
                 .About(SituationKind.NoMajority, _missing.Select(member => member.Value));
         }
-    }
-
-    private bool IsDown(VmDto vm)
-    {
-        var isOnMissingHost = vm.Host is { } host && _missing.Contains(new(host));
-        return vm.Wanted && (vm.State != VmState.Active || isOnMissingHost);
-    }
-
-    private string Headline(List<string> down)
-    {
-        var cause = $"{v.Self} has no majority";
-        if (down.Count == 0) return cause;
-
-        // The others may have a majority without this member, and may run the guests.
-        var verb = down.Count == 1 ? "is" : "are";
-        return $"{UnprotectedGuests.List(down)} {(LostMajority.AreOtherHostsOff(s, v) ? verb : "may be")} down, and {cause}";
     }
 
     private string Cause() => _missing switch
@@ -53,8 +36,8 @@ internal sealed class LostMajorityMapper(ClusterState s, View v, StatusDto statu
         _ => $"{string.Join(" and ", _missing)} do not answer.",
     };
 
-    private IEnumerable<string> Whereabouts(List<VmDto> down) =>
-        from vm in down
+    private IEnumerable<string> Whereabouts() =>
+        from vm in down.Vms
         group vm.Name by vm.Host into vms
         let names = UnprotectedGuests.List([.. vms])
         let verb = vms.Count() == 1 ? "was" : "were"

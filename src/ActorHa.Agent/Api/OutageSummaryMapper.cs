@@ -1,27 +1,25 @@
 using ActorHa.Agent.Quorum;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
-using static ActorHa.Agent.Api.SituationMapper;
-using VmState = ActorHa.Ports.Api.VmState;
 
 namespace ActorHa.Agent.Api;
 
 /// <summary>Says what is down or back, why, whether waiting will help, and what to type next.</summary>
 internal sealed class OutageSummaryMapper(
-    ClusterState s, View v, IReadOnlyList<Refusal> refusals, ClusterReadModel readModel, StatusDto status)
+    ClusterState s, View v, IReadOnlyList<Refusal> refusals, ClusterReadModel readModel, StatusDto status, DownGuestList down)
 {
     /// <summary>Null while all hosts are there.</summary>
     public SituationDto? Situation => status.Members.Where(member => member.Role == "host")
         .Select(host => s.IsObserving ? Observed(host) : Of(host))
         .OrderByDescending(each => each?.AreGuestsDown)
+        .ThenByDescending(each => each?.Kind == SituationKind.HostLost.Name())
         .FirstOrDefault();
 
     private SituationDto? Of(MemberDto host)
     {
         var name = new MemberName(host.Name);
         var outage = new HostOutage(s, v, readModel, name);
-        var lost = DownGuests.LostWith(s, v, name).Select(vm => vm.Value).ToList();
-        if (lost.Count > 0)
+        if (down.LostWith(name) is [_, ..] lost)
         {
             var (outlook, command) = Outlook(name);
             return Lost(host, lost, outlook, command);
@@ -38,17 +36,14 @@ internal sealed class OutageSummaryMapper(
             .About(SituationKind.HostOff, host.Name);
     }
 
-    private SituationDto? Observed(MemberDto host)
-    {
-        var lost = status.Vms.Where(vm => vm.Host == host.Name).Select(vm => vm.Name).ToList();
-        if (lost.Count == 0 || host.Verdict is not ("silent" or "powered-off")) return null;
-        return Lost(host, lost, "Nothing fails over in observe mode, so bring it back.", null);
-    }
+    private SituationDto? Observed(MemberDto host) => down.LostWith(new(host.Name)) is [_, ..] lost
+        ? Lost(host, lost, "Nothing fails over in observe mode, so bring it back.", null)
+        : null;
 
-    private static SituationDto Lost(MemberDto host, List<string> vms, string outlook, string? command)
+    private SituationDto Lost(MemberDto host, List<string> vms, string outlook, string? command)
     {
-        var detail = $"{host.Name} has stopped responding, with {UnprotectedGuests.List(vms)} on it. {outlook}";
-        return new SituationDto(host.Name, Count(vms, "is down", "are down"), detail, command, AreGuestsDown: true)
+        string[] sentences = [$"{host.Name} has stopped responding, with {UnprotectedGuests.List(vms)} on it.", .. down.Reasons(), outlook];
+        return new SituationDto(host.Name, down.Headline()!, string.Join(' ', sentences), command, AreGuestsDown: true)
             .About(SituationKind.HostLost, host.Name);
     }
 
@@ -59,8 +54,8 @@ internal sealed class OutageSummaryMapper(
         {
             case LostHostOutlook.Maintenance:
                 return ("Nothing fails over during maintenance. To end it, run:", "actorha maintenance off");
-            case LostHostOutlook.ClusterStopped:
-                return ("The cluster is stopped. To start it, run:", "actorha cluster start");
+            case var _ when !DownGuests.HasStopped(v, host):
+                return ($"It counts as lost after {Spans.Of(s.Config.Timers.SuspectAfter)} of silence. Please wait.", null);
             case LostHostOutlook.TiedToHost:
                 return ("What it had may run nowhere else, so bring it back.", null);
             case LostHostOutlook.NotFenced:
@@ -93,28 +88,22 @@ internal sealed class OutageSummaryMapper(
     {
         var failover = outage.Failover;
         var had = (failover?.Vms ?? []).Select(start => start.Vm.Value).ToHashSet();
-        var back = status.Vms.Where(vm => vm.State == VmState.Active && had.Contains(vm.Name)).ToList();
-        var down = status.Vms.Where(vm => vm is { Wanted: true, Move: null, State: not VmState.Active }).ToList();
+        var back = status.Vms.Where(vm => vm.Condition == GuestCondition.Runs && had.Contains(vm.Name)).ToList();
         var unmanaged = (host.Unmanaged ?? []).Where(guest => guest is { Running: true, Ignored: false })
             .Select(guest => UnprotectedGuests.NameOf(guest.Name, guest.Id)).ToList();
         List<string> sentences = host.Excluded ? [] : [$"{outage.Cause}."];
         foreach (var vms in back.GroupBy(vm => vm.Host, vm => vm.Name))
             sentences.Add($"{vms.Key} has taken over {UnprotectedGuests.List([.. vms])}.");
-        foreach (var vms in down.GroupBy(vm => vm.Reason.Length > 0 ? vm.Reason : vm.StateName, vm => vm.Name).Take(3))
-            sentences.Add($"{UnprotectedGuests.List([.. vms])}: {vms.Key}.");
+        sentences.AddRange(down.Reasons());
         if (unmanaged.Count > 0) sentences.Add($"Not managed, and down with the host: {UnprotectedGuests.List(unmanaged)}.");
         sentences.AddRange(OtherHostsThatAreOff(host));
         sentences.AddRange(ProxmoxQuorum(host));
         var (next, command) = NextStep(new(host.Name));
-        List<string> missing = [.. down.Select(vm => vm.Name), .. unmanaged];
-        var took = failover?.Took + outage.FenceDelay(failover) is { } time ? $" after {time.TotalSeconds:0.0} s" : "";
-        var headline = (missing.Count, back.Count) switch
-        {
-            ( > 0, _) => Count(missing, "is down", "are down"),
-            (_, > 0) => Count(back.ConvertAll(vm => vm.Name), "is back", "are back") + took,
-            _ => $"{host.Name} is off",
-        };
-        return new(host.Name, headline, string.Join(' ', sentences.Append(next)), command, AreGuestsDown: missing.Count > 0);
+        var missing = down.Headline(alsoDown: unmanaged);
+        var took = failover is { IsExact: true, Took: { } time } ? $" after {time.TotalSeconds:0.0} s" : "";
+        var goodNews = back.Count > 0 ? GuestNames.With(back.ConvertAll(vm => vm.Name), "is back", "are back") + took : null;
+        var headline = missing ?? goodNews ?? $"{host.Name} is off";
+        return new(host.Name, headline, string.Join(' ', sentences.Append(next)), command, AreGuestsDown: missing is not null);
     }
 
     private IEnumerable<string> ProxmoxQuorum(MemberDto host)

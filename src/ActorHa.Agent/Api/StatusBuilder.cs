@@ -75,7 +75,8 @@ public sealed class StatusBuilder(
         if (readModel.Now is not { } now) return Unread() with { Starting = isStarting };
         var (s, v) = (now.State, now.View);
         var waits = now.Refusals.Where(r => !r.Alarm).Select(r => new RefusalDto(r.Subject, SecretOptions.WithoutDiskLogins(r.Because)));
-        var vms = new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.All.Select(WithPause);
+        var answers = GuestAnswers.Of(s, v, now.Refusals);
+        var vms = answers.Select(new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.Of).Select(WithPause);
         var exclusion = Exclusion.Of(now, WhyExcluded(), IsRevoked());
         var reached = Reached();
         var advisesRecovery = (now.ReadOnly, exclusion) is (null, null)
@@ -106,7 +107,8 @@ public sealed class StatusBuilder(
             Links = v.Links.Paths.IsEmpty ? null : [.. v.Links.Paths.Select(path => Link(path, v.Links))],
             GivingBack = s.Observation is { } o ? [.. s.Config.Hosts.Keys.Where(o.IsGivingBack).Select(host => host.Value)] : null,
         };
-        if (SituationMapper.Of(now, readModel, status, exclusion, reached, LastKnownGuests()) is not { } situation) return status;
+        var down = new DownGuestList(answers, status.Vms);
+        if (SituationMapper.Of(now, readModel, status, down, exclusion, reached, LastKnownGuests()) is not { } situation) return status;
         var marked = status.Alarms.Select(alarm => alarm with { Folded = situation.Explains(alarm) });
         return status with { Situation = situation, Alarms = [.. marked] };
     }

@@ -21,9 +21,13 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
     /// <summary>Returns a migration's progress, as its source host reports it.</summary>
     public Func<MemberName, VmName, int?> CopiedPercent { get; init; } = (_, _) => null;
 
-    /// <summary>The status of every configured VM.</summary>
-    public IEnumerable<VmDto> All =>
-        s.Config.Vms.Select(vm => s.IsObserving ? Observed(vm.Key, vm.Value) : Of(vm.Key, vm.Value));
+    /// <summary>The status of the VM that has this answer.</summary>
+    public VmDto Of(GuestAnswer answer)
+    {
+        var config = s.Config.Vms[answer.Vm];
+        var status = s.IsObserving ? Observed(answer.Vm, config) : Managed(answer, config);
+        return status with { Condition = answer.Condition };
+    }
 
     /// <summary>The status of a VM in observe mode, with the host on which it was last seen.</summary>
     private VmDto Observed(VmName name, VmConfig config)
@@ -38,21 +42,22 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         return new(name.Value, config.Priority, host is not null, state, host?.Value, 0, null, reason, config.MemoryMb, s.MayMove(name));
     }
 
-    private VmDto Of(VmName name, VmConfig config)
+    private VmDto Managed(GuestAnswer answer, VmConfig config)
     {
-        var vm = s.Vm(name);
+        var (name, vm) = (answer.Vm, s.Vm(answer.Vm));
         var owner = s.IsOwned(name) ? vm.Owner : null;
-        var isLost = DownGuests.IsLost(s, v, name);
+        var isLost = owner is not null && DownGuests.HasStopped(v, owner.Host);
         var isBlocked = vm is { Wanted: true, Active: false } and ({ Search: not null } or { Waiting: not null, Start: not null });
         var operation = s.OperationOf(name);
         var state = isLost || isBlocked ? VmStateDto.Waiting : Say(s.PhaseOf(name), vm.Failures);
-        // Between the end of the source's process and the adoption of the target's, nothing is wrong.
-        var isArriving = operation is { Migration: { Failure: null } m } && (m.Target == v.Self || v.Peer(m.Target).IsHeard);
-        if (isArriving && !isLost && state != VmStateDto.Active) state = VmStateDto.Starting;
+        // A migration keeps the guest running between the end of one process and the adoption of the next.
+        if (answer.Condition == GuestCondition.Runs && state != VmStateDto.Active) state = VmStateDto.Starting;
         var move = MoveOf(name, vm, operation);
-        var guest = state == VmStateDto.Active && config.Health is not null
+        var guest = state == VmStateDto.Active && (config.Health is not null || vm.Health?.Failure is not null)
             ? new GuestDto(s.Answers(name), vm.Health?.AnsweredAfter?.TotalSeconds, vm.Health?.Failure?.Reason)
             : null;
+        var isDownUnrecorded = answer is { IsDown: true, LostHost: null } && state == VmStateDto.Active && guest?.Failure is null;
+        var reason = isDownUnrecorded ? answer.Because : Reason(name, vm, state);
         return new VmDto(
             Name: name.Value,
             Priority: config.Priority,
@@ -61,7 +66,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
             Host: owner?.Host.Value,
             Epoch: vm.Epoch.Number,
             Since: readModel.When(vm.Since),
-            Reason: isLost ? WhyLost(name, owner!.Host) : Join(Health(guest), Activity(vm, operation, move), Reason(name, vm, state)),
+            Reason: isLost ? WhyLost(name, owner!.Host) : Join(Health(guest), Activity(vm, operation, move), reason),
             MemoryMb: config.MemoryMb,
             Failover: s.MayMove(name))
         {

@@ -25,7 +25,7 @@ public static class DashboardModule
         agent.Jobs.Add("dashboard", stop => ServeAsync(agent, settings, Source(), stop));
 
         DashboardSource Source() =>
-            new(agent, api.Status, forecasts, history.Forwarder, cluster.Members, new(agent, cluster.Forwarder, guests.Adder));
+            new(agent, api.Status, forecasts, history, cluster.Members, new(agent, cluster.Forwarder, guests.Adder));
     }
 
     private static async Task ServeAsync(AgentContext agent, DashboardSettings settings, DashboardSource source, CancellationToken stop)

@@ -6,6 +6,7 @@ using ActorHa.Agent.Forecasting;
 using ActorHa.Agent.Guests;
 using ActorHa.Agent.History;
 using ActorHa.Agent.Modules;
+using ActorHa.Agent.Quorum;
 using ActorHa.Core;
 using ActorHa.Dashboard;
 using ActorHa.Ports.Api;
@@ -15,7 +16,7 @@ namespace ActorHa.Agent.Dashboard;
 
 /// <summary>Gives the dashboard what the decision loop has published. Only a command reaches that loop.</summary>
 internal sealed class DashboardSource(
-    AgentContext agent, StatusBuilder status, ForecastModule forecasts, HistoryForwarder history, MemberStatusCollector members,
+    AgentContext agent, StatusBuilder status, ForecastModule forecasts, HistoryModule history, MemberStatusCollector members,
     DashboardCommands commands) : IDashboardSource
 {
     private static readonly TimeSpan AskMembersAgain = TimeSpan.FromSeconds(3);
@@ -41,6 +42,7 @@ internal sealed class DashboardSource(
         {
             Guests = GuestListMapper.Of(state, page.Vms, forecast, _site).Guests,
             Accepts = action => commands.Preview(action, "dashboard").Accepted,
+            StandbyPlanOf = host => CommandPreview.OfStandby(agent.ReadModel, new(host), isLater: true)?.Vms ?? [],
             Config = state.Config,
             DisksOf = vm => DisksOf(now!.View, state, new(vm)),
             Findings = Findings(page, state.Config),
@@ -51,14 +53,19 @@ internal sealed class DashboardSource(
         };
     }
 
-    public Task<HistoryDto> HistoryAsync(HistoryFilter filter) => history.AnswerAsync(new HistoryQuery(HistoryFilter.PageSize)
+    public Task<HistoryDto> HistoryAsync(HistoryFilter filter) => history.Forwarder.AnswerAsync(new(HistoryFilter.PageSize)
     {
         Vm = filter.Vm,
         Host = filter.Host,
-        Kinds = filter.Kind is null ? [] : HistoryRoute.KindsOf(filter.Kind),
+        Kinds = [.. filter.Kinds.SelectMany(HistoryRoute.KindsOf).Distinct()],
         Since = filter.Since,
         Until = filter.Until,
+        Before = filter.Before,
+        Behind = filter.Behind,
     });
+
+    public IReadOnlyList<JournalEntry> EntriesFrom(long index) =>
+        [.. history.Queries.Find(new(ClusterReadModel.EntriesKept) { After = index - 1 }).Entries.Select(found => found.Entry)];
 
     /// <summary>
     /// Refreshes the members' reports in the background, so that a dead member delays no open page. Only the first request after a pause

@@ -56,10 +56,9 @@ public sealed class FailoverHistory(Func<HistoryQuery, HistoryAnswer> find)
             }
             else
             {
-                var end = proof.When + PastFailover.Window;
-                var around = find(new(Before + After) { Behind = position - Math.Min(Before, proof.Index), Until = end });
+                var around = find(new(Before + After) { Behind = position - Math.Min(Before, proof.Index) });
                 failover = PastFailover.Read(proof, [.. around.Entries.Select(found => found.Entry)], timers);
-                if (around.Missing is null && end < DateTimeOffset.UtcNow) finished[position] = failover;
+                if (around.Missing is null && (around.More || failover is null or { IsComplete: true })) finished[position] = failover;
             }
             if (failover is not null) failovers.Add(failover);
         }

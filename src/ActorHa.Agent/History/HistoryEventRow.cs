@@ -23,9 +23,15 @@ internal sealed record HistoryEventRow(string Kind, string? Host, string? Vm)
         // Only a VM's owner writes events with an epoch, so the entry's writer is the host.
         var host = subjects.Host?.GetValue(e) ?? (subjects.SpeaksOfItsOwn ? who : null);
         yield return new(kind, host?.ToString(), subjects.Vm?.GetValue(e)?.ToString());
-        if (e is not HostReported reported) yield break;
-        foreach (var vm in reported.Running) yield return new(kind, reported.Host.Value, vm.Vm.Value);
+        foreach (var vm in ListedIn(e)) yield return new(kind, host?.ToString(), vm.Value);
     }
+
+    private static IEnumerable<VmName> ListedIn(Event e) => e switch
+    {
+        HostReported reported => reported.Running.Select(vm => vm.Vm),
+        HostFenced { Lost: { } lost } => lost,
+        _ => [],
+    };
 
     /// <summary>The properties of an event type that name its host and its VM.</summary>
     private sealed record Subjects(PropertyInfo? Host, PropertyInfo? Vm, bool SpeaksOfItsOwn)

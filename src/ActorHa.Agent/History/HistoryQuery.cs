@@ -24,6 +24,9 @@ public sealed record HistoryQuery(int Most)
     /// <summary>Selects the first entries after this <see cref="JournalHead.Position"/>; null = the newest entries.</summary>
     public long? Behind { get; init; }
 
+    /// <summary>Selects entries before this <see cref="JournalHead.Position"/>.</summary>
+    public long? Before { get; init; }
+
     /// <summary>Selects the first entries after this index in the current journal.</summary>
     public long? After { get; init; }
 
@@ -40,15 +43,20 @@ public sealed record HistoryQuery(int Most)
     public bool Wants(JournalEntry entry)
     {
         if (entry.When < Since || entry.When >= Until) return false;
-        if (PositionOf(entry) <= Behind || entry.Index <= After) return false;
-        return Vm is null && Host is null && Kinds.Count == 0 || HistoryEventRow.Of(entry).Any(Wants);
+        if (PositionOf(entry) <= Behind || PositionOf(entry) >= Before || entry.Index <= After) return false;
+        if (Vm is null && Host is null && Kinds.Count == 0) return true;
+
+        // An event of no guest, such as a proof from before 0.9.0, counts for each guest that its entry names.
+        var rows = HistoryEventRow.Of(entry).ToList();
+        var namesTheVm = Kinds.Count > 0 && rows.Exists(row => row.Vm == Vm);
+        return rows.Exists(row => (Vm is null || row.Vm == Vm || (row.Vm is null && namesTheVm)) && IsOfHostAndKind(row));
     }
 
     /// <summary>An entry's position among the entries of all journal generations.</summary>
     public static long PositionOf(JournalEntry entry) => new JournalHead(entry.Lineage, entry.Index, "").Position;
 
-    private bool Wants(HistoryEventRow fact) =>
-        (Vm is null || fact.Vm == Vm) && (Host is null || fact.Host == Host) && (Kinds.Count == 0 || Kinds.Contains(fact.Kind));
+    private bool IsOfHostAndKind(HistoryEventRow row) =>
+        (Host is null || row.Host == Host) && (Kinds.Count == 0 || Kinds.Contains(row.Kind));
 }
 
 /// <summary>An entry that matches a query.</summary>

@@ -48,16 +48,21 @@ internal static class HistorySearch
 
     private static IEnumerable<string> Conditions(HistoryDatabase database, DbCommand command, HistoryQuery query, long before)
     {
-        yield return Place(command, "<", before, "before");
+        yield return Place(command, "<", Math.Min(before, query.Before ?? before), "before");
         if (query.Behind is { } behind) yield return Place(command, ">", behind, "behind");
         if (query.After is { } after) yield return $"not lost and entry > {Value(command, "after", after)}";
-        if (query.Vm is { } vm) yield return $"vm = {Value(command, "vm", vm)}";
+        if (query.Vm is { } vm) yield return OfVm(Value(command, "vm", vm), hasKinds: query.Kinds.Count > 0);
         if (query.Host is { } host) yield return $"host = {Value(command, "host", host)}";
         var kinds = query.Kinds.Select((kind, i) => Value(command, $"kind{i}", kind)).ToList();
         if (kinds.Count > 0) yield return $"kind in ({string.Join(", ", kinds)})";
         if (query.Since is { } since) yield return $"at >= {Value(command, "since", database.TimestampValue(since))}";
         if (query.Until is { } until) yield return $"at < {Value(command, "until", database.TimestampValue(until))}";
     }
+
+    /// <summary>See <see cref="HistoryQuery.Wants"/>.</summary>
+    private static string OfVm(string vm, bool hasKinds) => hasKinds
+        ? $"(vm = {vm} or vm is null) and (line, entry) in (select line, entry from history where vm = {vm})"
+        : $"vm = {vm}";
 
     private static string Place(DbCommand command, string than, long position, string name)
     {

@@ -16,17 +16,21 @@ internal sealed partial record AlarmDigest(string Name, string Headline, IReadOn
     public static AlarmDigest OfOpen(IReadOnlyList<NotificationItem> alarms, SituationDto? situation)
     {
         var isOfLostMajority = SituationKinds.Named(situation?.Kind) == SituationKind.NoMajority;
-        var headline = situation is { AreGuestsDown: true } || isOfLostMajority ? situation!.Headline : alarms[0].Text;
-        var lines = alarms.GroupBy(alarm => alarm.Name).SelectMany(LinesOfOneKind);
+        var ofStatus = situation is { AreGuestsDown: true } || isOfLostMajority ? situation!.Headline : null;
+        var guests = alarms.Select(alarm => alarm.Guests).OfType<GuestsWithoutMajority>().ToList();
+        var headline = guests.MaxBy(some => (some.Stuck.Count, some.Down.Count))?.Headline ?? ofStatus ?? alarms[0].Text;
+        var ofOtherMembers = guests.Select(some => some.Headline).OfType<string>().Where(other => other != ofStatus);
+        var lines = ofOtherMembers.Select(other => $"{other}.").Concat(alarms.GroupBy(alarm => alarm.Name).SelectMany(LinesOfOneKind));
         return new(NameOf(alarms), PlainText.Short(headline, MaxHeadline), Limit([.. lines]));
     }
 
-    /// <summary>For alarms that have ended. The subject names the message that told of them, and says what is left.</summary>
-    public static AlarmDigest OfEnded(IReadOnlyList<NotifiedItem> ended, int stillOpen)
+    /// <summary>For alarms that have ended. The subject says what is left, and names the message that told of them.</summary>
+    public static AlarmDigest OfEnded(IReadOnlyList<NotifiedItem> ended, int stillOpen, SituationDto? situation)
     {
         var first = ended.MinBy(told => told.At)!;
         var left = stillOpen switch
         {
+            _ when situation is { AreGuestsDown: true } => $", but {situation.Headline}",
             0 => "",
             1 => ", but 1 other is still open",
             _ => $", but {stillOpen} others are still open",

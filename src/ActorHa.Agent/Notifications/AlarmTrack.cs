@@ -1,3 +1,5 @@
+using ActorHa.Core;
+
 namespace ActorHa.Agent.Notifications;
 
 /// <summary>One alarm in the <see cref="AlarmHistory"/>. Its times are as of the last call of a <c>Note</c> method.</summary>
@@ -67,6 +69,7 @@ internal sealed class AlarmTrack(NotificationItem item, IEnumerable<string> seen
     public bool WouldBeSeenBy(NotificationReport report)
     {
         if (report.IsUnsure || report.Unheard.Contains(Item.Subject)) return false;
+        if (Item.Name == AlarmKind.EtcdSilent.Name() && report.WithoutEtcd.Contains(Item.Subject)) return false;
         return _seenBy.Contains(report.Member) || !_seenBy.Overlaps(report.Members);
     }
 

@@ -4,7 +4,7 @@ namespace ActorHa.Agent.Notifications;
 
 /// <summary>
 /// Finds in the journal which VMs were stopped by a failure, a reboot or a shutdown, and reports what became of them. It also reports the
-/// guests that <see cref="DownGuests"/> names. Pure; all members derive the same keys, so each outage is reported once.
+/// guests that need a person. Pure; all members derive the same keys, so each outage is reported once.
 /// </summary>
 public sealed class FailoverReporter
 {
@@ -20,10 +20,13 @@ public sealed class FailoverReporter
     /// <summary>When each guest's last failure was noticed.</summary>
     private readonly Dictionary<VmName, DateTimeOffset> _guestFailed = [];
 
+    /// <summary>Since when each VM is down; null if the journal does not show that, as after a reboot.</summary>
+    private readonly Dictionary<VmName, DateTimeOffset?> _downSince = [];
+
     /// <summary>VMs that were reported as down, and have not run since.</summary>
     private readonly HashSet<VmName> _reportedDown = [];
 
-    /// <summary>VMs that have been down since before this agent started. Reporting them is left to the other members.</summary>
+    /// <summary>VMs that have been down since before this agent started. Another member may have reported them.</summary>
     private readonly HashSet<VmName> _downAtStart;
 
     private ClusterState _state;
@@ -56,7 +59,8 @@ public sealed class FailoverReporter
         foreach (var guest in seen.Stuck) Track(guest, seen, now);
         var items = _open.Select(outage => outage.Report(state, now, seen, _reportedDown)).OfType<NotificationItem>().ToList();
         _open.RemoveAll(outage => outage.IsOver(state));
-        _reportedDown.RemoveWhere(vm => !_open.Exists(outage => outage.Vms.ContainsKey(vm)));
+        _reportedDown.RemoveWhere(vm => !IsTracked(vm));
+        foreach (var vm in _downSince.Keys.Where(vm => !IsTracked(vm)).ToList()) _downSince.Remove(vm);
         return items;
     }
 
@@ -89,7 +93,14 @@ public sealed class FailoverReporter
         {
             case FenceRequested r:
                 // Only a host whose device reports it off is switched without a challenge, in the entry of the request.
-                _requests[r.Host] = new Request(entry.When, entry.Because, r.Reason, entry.Events.Any(other => other is FenceSwitching));
+                var wasOff = entry.Events.Any(other => other is FenceSwitching);
+                _requests[r.Host] = new Request(entry.When, entry.Because, r.Reason, wasOff) { LastHeard = entry.When - r.Silence };
+                break;
+            case FenceChallenged again when _requests.TryGetValue(again.Host, out var disputed):
+                _requests[again.Host] = disputed with { LastHeard = entry.When - again.Silence };
+                break;
+            case FenceSwitching { Silence: { } silence } again when _requests.TryGetValue(again.Host, out var disputed):
+                _requests[again.Host] = disputed with { LastHeard = entry.When - silence };
                 break;
             case FenceReasonChanged { Operator: not null } ordered:
                 _requests[ordered.Host] = new Request(entry.When, entry.Because, FenceReason.Operator, false);
@@ -109,11 +120,11 @@ public sealed class FailoverReporter
             case VmStopping s when _open.FindLast(outage => outage.Leaving == entry.Who) is { } shutdown:
                 var key = RestartKey(entry, s.Epoch);
                 if (string.CompareOrdinal(key, shutdown.Key) > 0) shutdown.Key = key;
-                Move(s.Vm, shutdown, entry.When);
+                Move(s.Vm, shutdown, entry.When, downSince: entry.When);
                 break;
-            case VmFailed f when !_open.Exists(outage => outage.Vms.ContainsKey(f.Vm)):
-                Open(new VmOutageTracker($"{KeyOf(entry)}/{f.Vm}", entry.When, $"it had failed on {entry.Who}", entry.Because), [f.Vm],
-                    entry.When);
+            case VmFailed f when !IsTracked(f.Vm):
+                var crash = new VmOutageTracker($"{KeyOf(entry)}/{f.Vm}", entry.When, $"it had failed on {entry.Who}", entry.Because);
+                Open(crash, [f.Vm], entry.When, downSince: _downAtStart.Contains(f.Vm) ? null : entry.When);
                 break;
             case GuestFailed g:
                 _guestFailed[g.Vm] = entry.When;
@@ -124,10 +135,10 @@ public sealed class FailoverReporter
                 Open(new VmOutageTracker($"{KeyOf(entry)}/{r.Vm}", began, cause, entry.Because), [r.Vm], entry.When);
                 break;
             case GuestAnswered g:
-                Runs(g.Vm, entry.Who, entry.When);
+                Runs(g.Vm, entry.Who, entry.When, hasAnswered: true);
                 break;
             case VmSourceChanged c:
-                if (!_open.Exists(outage => outage.Vms.ContainsKey(c.Vm)))
+                if (!IsTracked(c.Vm))
                     Open(new VmOutageTracker($"{KeyOf(entry)}/{c.Vm}", entry.When, "its host was lost"), [c.Vm], entry.When);
                 _open.Find(outage => outage.Vms.ContainsKey(c.Vm))!.Losses[c.Vm] = c;
                 break;
@@ -152,20 +163,42 @@ public sealed class FailoverReporter
     }
 
     /// <summary>Gives a guest that needs a person an outage, unless the journal has.</summary>
-    private void Track(DownGuest guest, OutageView seen, DateTimeOffset now)
+    private void Track(GuestAnswer guest, OutageView seen, DateTimeOffset now)
     {
         var vm = guest.Vm;
         if (guest.LostHost is { } host)
         {
             var key = NextKey($"{KeyOfLost(host)}{_state.Host(host).Joined.Number}", seen);
-            if (_open.Find(outage => outage.Lost == host) is { } open) Move(vm, open, now);
-            else Open(new VmOutageTracker(key, now, $"{host} stopped responding") { Lost = host }, [vm], now);
+            var lost = _open.Find(outage => outage.Lost == host);
+            if (lost is null) _open.Add(lost = new VmOutageTracker(key, now, $"{host} stopped responding") { Lost = host });
+            foreach (var outage in _open.Where(outage => outage != lost)) outage.Vms.Remove(vm);
+            lost.Add(vm, now);
             return;
         }
-        if (_downAtStart.Contains(vm) || _open.Exists(outage => outage.Vms.ContainsKey(vm))) return;
-        var cause = _state.PhaseOf(vm) == VmPhase.Active ? "its guest had failed" : "it could not be started";
-        Open(new VmOutageTracker(NextKey($"stuck/{vm}/{_state.Vm(vm).Epoch.Number}", seen), now, cause), [vm], now);
+        if (IsTracked(vm) || (_downAtStart.Contains(vm) && seen.WasToldOf(vm))) return;
+        if (CommonCauseOf(guest) is not { } common)
+        {
+            var cause = _state.PhaseOf(vm) == VmPhase.Active ? "its guest had failed" : "it could not be started";
+            Open(new VmOutageTracker(KeyOfStuck(vm, seen), now, cause), [vm], now);
+            return;
+        }
+
+        // Their failures were noticed some seconds apart. One message names them all.
+        var alike = seen.Down.Where(other => CommonCauseOf(other) == common && !IsTracked(other.Vm)).Select(other => other.Vm).ToList();
+        Open(new VmOutageTracker(KeyOfStuck(alike[0], seen), now - DownGuests.OverdueAfter, common), alike, now);
     }
+
+    private string KeyOfStuck(VmName vm, OutageView seen) => NextKey($"stuck/{vm}/{_state.Vm(vm).Epoch.Number}", seen);
+
+    /// <summary>What has happened to a running guest, if that usually hits others too; otherwise null.</summary>
+    private string? CommonCauseOf(GuestAnswer guest)
+    {
+        if (guest.LostHost is not null || _state.PhaseOf(guest.Vm) != VmPhase.Active) return null;
+        if (guest.IsUncertain) return "the network was lost";
+        return _state.Vm(guest.Vm).Health?.Failure?.Cause == FailureCause.Storage ? "the storage was lost" : null;
+    }
+
+    private bool IsTracked(VmName vm) => _open.Exists(outage => outage.Vms.ContainsKey(vm));
 
     private void Fenced(JournalEntry entry, MemberName host)
     {
@@ -175,7 +208,7 @@ public sealed class FailoverReporter
         // A power-off that an operator has ordered needs no notification.
         if (request.Reason.IsByPerson()) return;
         var cause = Api.HostOutage.Describe(host, request.Reason, request.WasOff);
-        Open(new VmOutageTracker(KeyOf(entry), request.At, cause, request.Because, entry.Because), lost, entry.When);
+        Open(new VmOutageTracker(KeyOf(entry), request.At, cause, request.Because, entry.Because), lost, entry.When, request.LastHeard);
     }
 
     private void Booted(JournalEntry entry, MemberName host)
@@ -183,7 +216,7 @@ public sealed class FailoverReporter
         // VMs that an orderly shutdown has stopped are reported with that.
         bool IsShutDown(VmName vm) => _stranded.ContainsKey(vm) || _open.Exists(o => o.Leaving == host && o.Vms.ContainsKey(vm));
         var lost = TakeVmsOf(host).Where(vm => !IsShutDown(vm)).ToList();
-        var detail = $"{host} has booted again without a shutdown, as after a power failure or a reset; times count from when it rejoined";
+        var detail = $"{host} has booted again without a shutdown, as after a power failure or a reset";
         Open(new VmOutageTracker(KeyOf(entry), entry.When, $"{host} rebooted unexpectedly", detail), lost, entry.When);
         if (_stranded.Count == 0) return;
         var key = RestartKey(entry, _stranded.Values.MaxBy(epoch => epoch.Number));
@@ -198,25 +231,33 @@ public sealed class FailoverReporter
         return vms;
     }
 
-    private void Open(VmOutageTracker outage, List<VmName> vms, DateTimeOffset at)
+    private void Open(VmOutageTracker outage, List<VmName> vms, DateTimeOffset at, DateTimeOffset? downSince = null)
     {
-        foreach (var vm in vms) Move(vm, outage, at);
+        foreach (var vm in vms) Move(vm, outage, at, downSince);
         _open.Add(outage);
     }
 
     /// <summary>A VM belongs to one outage, the newest. That also limits the number of open ones.</summary>
-    private void Move(VmName vm, VmOutageTracker to, DateTimeOffset at)
+    private void Move(VmName vm, VmOutageTracker to, DateTimeOffset at, DateTimeOffset? downSince)
     {
         foreach (var outage in _open) outage.Vms.Remove(vm);
         to.Add(vm, at);
+        _downSince.TryAdd(vm, downSince);
     }
 
-    private void Runs(VmName vm, MemberName host, DateTimeOffset at)
+    /// <summary>A guest with probes is down until they answer. The two times come from the clocks of different members.</summary>
+    private void Runs(VmName vm, MemberName host, DateTimeOffset at, bool hasAnswered = false)
     {
         _hosts[vm] = host;
         _stranded.Remove(vm);
-        foreach (var outage in _open.Where(outage => outage.Vms.ContainsKey(vm))) outage.Vms[vm] = at;
+        if (!hasAnswered && _state.HasProbes(vm)) return;
+        _downSince.Remove(vm, out var since);
+        foreach (var outage in _open.Where(outage => outage.Vms.ContainsKey(vm))) outage.Vms[vm] = at >= since ? at - since : null;
     }
 
-    private sealed record Request(DateTimeOffset At, string Because, FenceReason Reason, bool WasOff);
+    private sealed record Request(DateTimeOffset At, string Because, FenceReason Reason, bool WasOff)
+    {
+        /// <summary>The host's last sign of life; null = not known.</summary>
+        public DateTimeOffset? LastHeard { get; init; }
+    }
 }

@@ -31,7 +31,7 @@ public sealed class FoldedAlarms
     public static bool IsOfDownGuests(AlarmDto alarm, SituationDto? situation)
     {
         if (situation is not { AreGuestsDown: true } || SituationKinds.Named(situation.Kind) == SituationKind.NoMajority) return false;
-        return situation.Explains(alarm) || AlarmKinds.Named(alarm.Name) == AlarmKind.VmWaits;
+        return situation.Explains(alarm) || AlarmKinds.Named(alarm.Name) is AlarmKind.VmWaits or AlarmKind.StorageLost;
     }
 
     /// <summary>As <see cref="Holds"/>. For people, "mail is down" also stands for the alarms that state its cause.</summary>

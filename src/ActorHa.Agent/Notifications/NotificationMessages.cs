@@ -30,6 +30,18 @@ public sealed record NotificationItem(string Key, string Name, string Text, bool
 
     /// <summary>People are to be told at once, whatever its kind.</summary>
     public bool IsUrgent { get; init; }
+
+    /// <summary>For the alarm of a member without a majority, the guests that it finds down; null if there are none.</summary>
+    public GuestsWithoutMajority? Guests { get; init; }
+}
+
+/// <summary>The guests that a member without a majority finds down, by its heartbeats and its own processes.</summary>
+/// <param name="Down">All of them. In an alarm that people were told of, those that the messages have named.</param>
+/// <param name="Stuck">Those that need a person.</param>
+public sealed record GuestsWithoutMajority(IReadOnlyList<string> Down, IReadOnlyList<string> Stuck)
+{
+    /// <summary>That member's headline, which names them.</summary>
+    public string? Headline { get; init; }
 }
 
 /// <summary>Records that notifications were queued for an item.</summary>
@@ -42,6 +54,9 @@ public sealed record NotifiedItem(NotificationItem Item, DateTimeOffset At, int 
 
     /// <summary>For an alarm, the members that have raised it; null for an event, and in a file from before 0.8.0.</summary>
     public IReadOnlyList<string>? SeenBy { get; init; }
+
+    /// <summary>The same alarm, when its messages have named these guests.</summary>
+    internal NotifiedItem WithGuests(IEnumerable<string> named) => this with { Item = Item with { Guests = new([.. named], []) } };
 
     /// <summary>An alarm that people were told of, in the form in which it is stored and goes between members.</summary>
     internal NotifiedItem AsToldToPeople() =>
@@ -86,6 +101,9 @@ public sealed record NotificationReport(string Member, IReadOnlyList<Notificatio
 
     /// <summary>Those of them that it does not hear.</summary>
     public IReadOnlyList<string> Unheard { get; init; } = [];
+
+    /// <summary>Those whose etcd does not answer it, even if that has not lasted long enough for an alarm.</summary>
+    public IReadOnlyList<string> WithoutEtcd { get; init; } = [];
 }
 
 /// <summary>The sending member's answer to a report.</summary>

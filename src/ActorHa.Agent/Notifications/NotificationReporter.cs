@@ -37,34 +37,42 @@ public sealed class NotificationReporter(
         if (readModel.Now is not { State: var s, View: var v } now) return null;
         site.Keep();
         var keys = told.Select(one => one.Item.Key).ToHashSet();
-        _outages.AddRange(ReadJournal(keys));
+        List<GuestAnswer> down = [.. GuestAnswers.Of(s, v, now.Refusals).Where(guest => guest.IsDown && !s.IsObserving)];
+        _outages.AddRange(ReadJournal(now, down, told, keys));
         _outages.RemoveAll(outage => site.Channels is not { Count: > 0 } || keys.Contains(outage.Key));
         _outages.RemoveRange(0, Math.Max(0, _outages.Count - MaxOutages));
 
         List<MemberName> members = [.. s.Config.Hosts.Keys, .. s.Config.Witnesses];
-        return new(self.Value, [.. site.IsInUse ? CallForHelp() : Alarms(now, keys), .. _outages], told)
+        return new(self.Value, [.. site.IsInUse ? CallForHelp() : Alarms(now, down, keys), .. _outages], told)
         {
             IsUnsure = !v.Quorate || time.GetElapsedTime(_began) < KnowsAlarmsAfter,
             Members = [.. members.Select(member => member.Value)],
             Unheard = [.. members.Where(member => member != self && !v.Peer(member).IsHeard).Select(member => member.Value)],
+            WithoutEtcd = [.. v.SilentVoters.Keys.Select(member => member.Value)],
         };
     }
 
-    private IReadOnlyList<NotificationItem> ReadJournal(HashSet<string> told)
+    private IReadOnlyList<NotificationItem> ReadJournal(
+        DecisionSnapshot now, List<GuestAnswer> down, IReadOnlyList<NotifiedItem> told, HashSet<string> keys)
     {
         if (readModel.First is not { ReadOnly: null } first) return [];
         // Other members have reported what happened before this agent started.
         if (_failovers is null) (_failovers, _read) = (new FailoverReporter(first.State), first.Head.Index);
-        var now = readModel.Now!;
         var entries = readModel.Entries(_read, ClusterReadModel.EntriesKept).Select(learned => learned.Entry);
         _read = now.Head.Index;
-        var seen = new OutageView(
-            DownGuests.NeedingAPerson(now.State, now.View, now.Refusals), host => now.View.Peer(host).IsHeard, told.Contains);
+
+        // Without a majority, the guests are named by the alarm about that.
+        var seen = new OutageView(now.View.Quorate ? down : [], host => now.View.Peer(host).IsHeard, keys.Contains)
+        {
+            WasToldOf = vm => told.Any(sent => sent.Item.Name == NotificationNames.VmDown && sent.At >= ChangedAt(vm)),
+        };
         return _failovers.Read([.. entries.Where(entry => entry.Index <= _read)], now.State, time.GetUtcNow(), seen);
+
+        DateTimeOffset ChangedAt(VmName vm) => readModel.When(now.State.Vm(vm).Since) ?? DateTimeOffset.MinValue;
     }
 
     /// <summary>An alarm that was notified before a procedure began is still reported, or it would be called resolved.</summary>
-    private IEnumerable<NotificationItem> Alarms(DecisionSnapshot now, HashSet<string> told)
+    private IEnumerable<NotificationItem> Alarms(DecisionSnapshot now, List<GuestAnswer> down, HashSet<string> told)
     {
         var expected = new ExpectedAlarms(now.State, now.View, readModel);
         // The status is built only while there is an alarm.
@@ -72,14 +80,27 @@ public sealed class NotificationReporter(
         return
             from alarm in alarms()
             where !expected.Has(alarm) || told.Contains(KeyOf(alarm))
-            select ItemOf(alarm) with
+            let item = ItemOf(alarm) with
             {
                 FollowsFrom = FoldedAlarms.CauseOf(alarm, situation.Value),
                 IsOfDownGuests = FoldedAlarms.IsOfDownGuests(alarm, situation.Value),
                 IsRelayed = IsRelayed(alarm),
-                IsUrgent = alarm.Name == AlarmKind.NotQuorate.Name() && LostMajority.KnowsOfDownGuests(now.State, now.View),
-            };
+            }
+            let isOfOwnMajority = !now.View.Quorate && alarm.Subject == self.Value && IsOfLostMajority(alarm)
+            select isOfOwnMajority && down.Count > 0 ? WithGuests(item, down, situation.Value) : item;
     }
+
+    private static bool IsOfLostMajority(AlarmDto alarm) => AlarmKinds.Named(alarm.Name) is AlarmKind.NotQuorate or AlarmKind.EtcdFull;
+
+    /// <summary>Only this member may know of them, so its headline goes with the alarm.</summary>
+    private static NotificationItem WithGuests(NotificationItem alarm, List<GuestAnswer> down, SituationDto? situation) => alarm with
+    {
+        Guests = new([.. down.Select(guest => guest.Vm.Value)], [.. down.Where(guest => guest.NeedsPerson).Select(guest => guest.Vm.Value)])
+        {
+            Headline = situation?.Headline,
+        },
+        IsUrgent = down.Exists(guest => guest is { NeedsPerson: true, IsUncertain: false }),
+    };
 
     /// <summary>All that a member reports while it cannot read the journal. One that is starting, or was replaced, says nothing.</summary>
     private IEnumerable<NotificationItem> CallForHelp()

@@ -125,7 +125,7 @@ public sealed class NotificationScheduler
     private IEnumerable<Notice> ToPeople(TimeSpan now, DateTimeOffset wall, Lazy<SituationDto?> situation)
     {
         if (_people.TakeEnded(wall) is [_, ..] ended)
-            yield return Make(AlarmDigest.OfEnded(ended, _people.Told.All.Count), NotificationKind.End, wall);
+            yield return Make(AlarmDigest.OfEnded(ended, _people.Told.All.Count, situation.Value), NotificationKind.End, wall);
         if (_people.Due(_notified.All.Where(told => !told.Item.Lasts), now, wall) is [_, ..] due)
         {
             var digest = AlarmDigest.OfOpen(due, situation.Value);

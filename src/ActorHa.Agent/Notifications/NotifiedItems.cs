@@ -33,6 +33,8 @@ internal sealed class NotifiedItems
     public void Learn(NotifiedItem notified)
     {
         var hasEnded = _ended.TryGetValue(notified.Item.Key, out var end) && notified.At <= end;
-        if (!hasEnded && !(Find(notified.Item.Key)?.Times >= notified.Times)) Set(notified);
+        var own = Find(notified.Item.Key);
+        if (hasEnded || own?.Times >= notified.Times) return;
+        Set(own?.Item.Guests is { } named ? notified.WithGuests(named.Down) : notified);
     }
 }

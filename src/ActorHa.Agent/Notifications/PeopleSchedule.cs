@@ -36,14 +36,19 @@ internal sealed class PeopleSchedule(AlarmHistory history)
         _folded.ForgetAllBut(active.Select(track => track.Item.Key));
         var untold = active.FindAll(track =>
             !Told.Has(track.Item.Key) && !_folded.HoldsFromPeople(track.Item, track.Age, told, now, wall));
-        if (!untold.Exists(track => TimeLeft(track) <= TimeSpan.Zero)) return [];
-        return WorstFirst(untold.Where(track => TimeLeft(track) <= SameCauseWithin).Select(track => track.Item));
+        var grown = WithFurtherGuests(active);
+        if (grown.Count == 0 && !untold.Exists(track => TimeLeft(track) <= TimeSpan.Zero)) return [];
+        return WorstFirst(untold.Where(track => TimeLeft(track) <= SameCauseWithin).Select(track => track.Item).Concat(grown));
     }
 
     /// <summary>Notes that one message, with this subject, has told of these alarms.</summary>
     public void NoteTold(IEnumerable<NotificationItem> alarms, string headline, DateTimeOffset wall)
     {
-        foreach (var alarm in alarms) Told.Set(new(alarm with { Headline = headline }, wall, Times: 1));
+        foreach (var alarm in alarms)
+        {
+            var earlier = Told.Find(alarm.Key);
+            Told.Set(earlier?.WithGuests(alarm.Guests?.Down ?? []) ?? new(alarm with { Headline = headline }, wall, Times: 1));
+        }
     }
 
     /// <summary>All open alarms if a reminder is due, which goes by the newest message. They then count as reminded of.</summary>
@@ -65,6 +70,20 @@ internal sealed class PeopleSchedule(AlarmHistory history)
             history[told.Item.Key].CountAnew();
         }
         return ended.FindAll(told => !Told.All.Any(open => open.At == told.At));
+    }
+
+    /// <summary>The alarms that people were told of, and that now have a guest which no message has named.</summary>
+    private List<NotificationItem> WithFurtherGuests(List<AlarmTrack> active)
+    {
+        var repeated = active.Select(track => track.Item).Where(alarm => Told.Has(alarm.Key)).ToList();
+
+        // A guest that has come back is named again if it goes down again.
+        var stillDown = active.SelectMany(track => track.Item.Guests?.Down ?? []).ToHashSet();
+        foreach (var told in repeated.Select(alarm => Told.Find(alarm.Key)!).Where(told => told.Item.Guests is not null))
+            Told.Set(told.WithGuests(told.Item.Guests!.Down.Where(stillDown.Contains)));
+
+        var named = Told.All.SelectMany(told => told.Item.Guests?.Down ?? []).ToHashSet();
+        return repeated.FindAll(alarm => alarm.Guests is { } guests && !named.IsSupersetOf(guests.Stuck));
     }
 
     private static bool HasEnded(AlarmTrack track) =>

@@ -1,5 +1,6 @@
 using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Notifications;
 
@@ -14,7 +15,6 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
     private static readonly TimeSpan MaxDowntime = DownGuests.OverdueAfter;
 
     private const int MaxListed = 20;
-    private const int MaxNames = 50;
     private DateTimeOffset _dueAt = began + MaxDowntime;
     private bool _wasReported;
 
@@ -26,8 +26,8 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
     /// <summary>The host that has stopped responding, and on which the journal still has the VMs running; null for other causes.</summary>
     public MemberName? Lost { get; init; }
 
-    /// <summary>Each VM, with the time at which it last began to run or to answer.</summary>
-    public SortedDictionary<VmName, DateTimeOffset?> Vms { get; } = [];
+    /// <summary>Each VM, with its downtime if it runs again and that time is known.</summary>
+    public SortedDictionary<VmName, TimeSpan?> Vms { get; } = [];
 
     /// <summary>The VMs that go on with a replica.</summary>
     public Dictionary<VmName, VmSourceChanged> Losses { get; } = [];
@@ -54,7 +54,7 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
         // The alarm cluster-stopped says why nothing runs.
         if (state.IsStopped) _dueAt = now + MaxDowntime;
         foreach (var unwanted in Vms.Keys.Where(vm => !IsWanted(state, vm)).ToList()) Vms.Remove(unwanted);
-        var up = Vms.Keys.Where(vm => HostOf(state, vm) is { } host && (host != Lost || seen.IsHeard(host))).ToList();
+        var up = Vms.Keys.Where(vm => !seen.IsDown(vm) && HostOf(state, vm) is { } host && (host != Lost || seen.IsHeard(host))).ToList();
         var down = Vms.Keys.Except(up).ToList();
         var isComplete = down.Count == 0 && !HasMoreToStop(state);
         var stuck = seen.Stuck.Where(guest => Vms.ContainsKey(guest.Vm)).ToList();
@@ -86,7 +86,7 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
 
     /// <summary>The self-test reports on its own guest.</summary>
     private static bool IsWanted(ClusterState state, VmName vm) =>
-        vm.Value != Ports.Api.SelfTestRequest.Guest && !state.IsObserving && state.Config.Vms.ContainsKey(vm) && state.Vm(vm).Wanted;
+        vm.Value != SelfTestRequest.Guest && !state.IsObserving && state.Config.Vms.ContainsKey(vm) && state.Vm(vm).Wanted;
 
     /// <summary>Where a VM runs. One whose probes do not answer, or whose host is about to be fenced, does not count.</summary>
     private static MemberName? HostOf(ClusterState state, VmName vm)
@@ -96,7 +96,8 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
         return state.Host(host).IsClosed ? null : host;
     }
 
-    private bool IsSilent(ClusterState state, VmName vm) => Lost is null && state.PhaseOf(vm) == VmPhase.Active && !state.Answers(vm);
+    private bool IsSilent(ClusterState state, VmName vm) =>
+        Lost is null && state.PhaseOf(vm) == VmPhase.Active && !state.Host(state.Vm(vm).Owner!.Host).IsClosed;
 
     private string WhyDown(ClusterState state, VmName vm)
     {
@@ -105,12 +106,7 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
         return $"{vm} does not run{reason}";
     }
 
-    private static string Names(IReadOnlyList<VmName> vms)
-    {
-        var length = 0;
-        var named = vms.TakeWhile(vm => (length += vm.Value.Length + 2) <= MaxNames).ToList();
-        return string.Join(", ", named) + (named.Count < vms.Count ? $" and {vms.Count - named.Count} more" : "");
-    }
+    private static string Names(IEnumerable<VmName> vms) => GuestNames.Short([.. vms.Select(vm => vm.Value)]);
 
     private bool HasMoreToStop(ClusterState state) =>
         Leaving is { } host && state.Host(host).Leaving && state.Vms.Any(vm => vm.Value.Active && state.Owns(host, vm.Key));
@@ -125,7 +121,7 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
     private string Headline(ClusterState state, List<VmName> up, List<VmName> down, bool isAlarm)
     {
         var parts = up.GroupBy(vm => HostOf(state, vm))
-            .Select(on => $"{Names([.. on])} {(on.Count() == 1 ? "runs" : "run")} on {on.Key} again");
+            .Select(on => $"{Names(on)} {(on.Count() == 1 ? "runs" : "run")} on {on.Key} again");
         var behind = up.FindAll(vm => Losses.GetValueOrDefault(vm) is { Loss: not { Ticks: 0 } });
         if (behind.Count > 0) parts = parts.Append($"{Names(behind)} lost recent writes");
         if (up.FindAll(Killed.Contains) is [_, ..] killed) parts = parts.Append($"{Names(killed)} had to be killed");
@@ -135,7 +131,7 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
         return string.Join("; ", isAlarm ? [missing, cause, .. parts] : [.. parts, missing, cause]);
     }
 
-    private string Text(ClusterState state, List<VmName> up, List<VmName> down, List<DownGuest> stuck)
+    private string Text(ClusterState state, List<VmName> up, List<VmName> down, List<GuestAnswer> stuck)
     {
         var missing = down.Select(vm => WhyDown(state, vm));
         var running = up.Select(vm => $"{vm} {(state.HasProbes(vm) ? "answers" : "runs")} on {HostOf(state, vm)}{After(Vms[vm])}");
@@ -151,6 +147,5 @@ internal sealed class VmOutageTracker(string key, DateTimeOffset began, string c
         return string.Join("; ", results.Concat(details.Where(d => d.Length > 0).Select(d => PlainText.Short(d))));
     }
 
-    /// <summary>The two times come from the clocks of different members.</summary>
-    private string After(DateTimeOffset? at) => at >= began ? $" after {(at.Value - began).TotalSeconds:0.0} s" : "";
+    private static string After(TimeSpan? downtime) => downtime is { } time ? $" after {time.TotalSeconds:0.0} s" : "";
 }

@@ -76,6 +76,7 @@ public static class DecisionModule
         Hardware = who.Hardware,
         CanSleep = who.CanSleep,
         DisksOf = VmDisks.Of,
+        ChangesBetween = ConfigHistory.Between,
         Started = MonotonicClock.System.Now,
         Now = MonotonicClock.System.Now,
     };

@@ -41,7 +41,7 @@ public static class FailoverRehearsal
         return
         [
             new HostJoined(failed, boot, new("boot"), [], ""),
-            new FenceRequested(request, failed, boot, survivor, null),
+            new FenceRequested(request, failed, boot, survivor, null) { Silence = TimeSpan.FromSeconds(1) },
             new FenceChallenged(request, failed),
             new FenceSwitching(request, failed, survivor, run),
             new FenceEnded(request, failed, 4, AllAnswered: true, ""),

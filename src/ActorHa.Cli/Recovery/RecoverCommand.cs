@@ -159,7 +159,7 @@ internal sealed class RecoverCommand(CommandContext call, SetupMachine machine)
                 if (waited + StartTimeout > limit) limit = waited + StartTimeout;
             }
 
-            var down = status.Vms.Where(vm => vm.Wanted && vm.State != VmState.Active).ToList();
+            var down = status.Vms.Where(vm => vm.IsDown).ToList();
             if ((status.ConfigNumber > 0 && down.Count == 0) || waited > limit) return down;
             await Task.Delay(Poll, clock, call.Cancel);
         }

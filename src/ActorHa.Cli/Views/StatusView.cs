@@ -1,5 +1,7 @@
+using ActorHa.Core;
 using ActorHa.Hocon;
 using ActorHa.Ports.Api;
+using VmState = ActorHa.Ports.Api.VmState;
 using Spectre.Console;
 
 namespace ActorHa.Cli.Views;
@@ -166,14 +168,12 @@ internal static class StatusView
         foreach (var v in status.Vms)
             table.AddRow(
                 Cell(v.Name),
-                Cell(v.StateName, v.State switch
+                Cell(v.StateName, v switch
                 {
-                    VmState.Active when v.Guest?.Failure is not null => Bad,
-                    VmState.Active when v.Paused || v.Guest?.Answers == false => Odd,
-                    VmState.Active => Good,
-                    VmState.Failed or VmState.Waiting => Bad,
-                    VmState.Stopped => Style.Plain,
-                    _ => Odd,
+                    { Condition: GuestCondition.NeedsPerson } => Bad,
+                    { Condition: GuestCondition.Stopped } => Style.Plain,
+                    { IsDown: true } or { Paused: true } or { Guest.Answers: false } => Odd,
+                    _ => Good,
                 }),
                 Cell(v.Host ?? "-"),
                 Cell(v.Since is { } since ? ShortDuration.Of(now - since) : "-"),
@@ -185,7 +185,7 @@ internal static class StatusView
 
     private static string Why(VmDto v)
     {
-        string[] parts = [v.Wanted || v.State == VmState.Stopped ? "" : "stop requested", v.Failover ? "" : "no failover", v.Reason];
+        string[] parts = [v.Wanted || v.State == VmState.Stopped ? "" : "stop requested", v.Failover ? "" : "no failover", v.Outlook];
         return string.Join("; ", parts.Where(p => p.Length > 0));
     }
 

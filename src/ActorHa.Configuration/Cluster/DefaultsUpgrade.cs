@@ -5,7 +5,7 @@ namespace ActorHa.Configuration;
 
 /// <summary>A stored configuration of a release before 0.9.0, read again with today's defaults.</summary>
 /// <param name="Read">The configuration that replaces it.</param>
-/// <param name="Notes">Each value that changes, and each that was written into the text so that it stays.</param>
+/// <param name="Notes">Each value that was written into the text so that it stays, and what people are to do.</param>
 public sealed record DefaultsUpgrade(ClusterConfigResult Read, IReadOnlyList<string> Notes)
 {
     private const string WitnessFences = "policies.witness-fences", UnsentWrites = "policies.unsent-writes";
@@ -35,7 +35,7 @@ public sealed record DefaultsUpgrade(ClusterConfigResult Read, IReadOnlyList<str
         if (read.Config is not { } config) return new(read, []);
         if (stored.Policies.WitnessFences && !config.Policies.WitnessFences && HasWitnessPasswords(stored))
             notes.Add("the witness no longer uses the fence passwords: change them, because it has had them");
-        return new(read, [.. Changes(stored, config), .. notes]);
+        return new(read, notes);
     }
 
     /// <summary>A valid text without the <c>keep-if-room</c> that <c>init</c> wrote in 0.8.0, which its backups have too.</summary>
@@ -75,19 +75,5 @@ public sealed record DefaultsUpgrade(ClusterConfigResult Read, IReadOnlyList<str
             yield return ("short-stop-grace", $"vms.{name}.stop-grace", Units.Print(vm.StopGrace));
             if (vm.MaxDataLoss is not null) yield return (TimerKeys.ShortTimers, $"vms.{name}.wait-for-host", Units.Print(vm.WaitForHost));
         }
-    }
-
-    /// <summary>The guests that have the same change share a line, so that one entry can name a large site's changes.</summary>
-    private static IEnumerable<string> Changes(ClusterConfig stored, ClusterConfig config)
-    {
-        // The stored definition may have followed a running guest's disks, which the new configuration does not undo.
-        var changes = ConfigDiff.Changes(stored, config).Where(change => !change.Key.EndsWith(".definition", StringComparison.Ordinal));
-        var ofGuests = changes.ToLookup(change => change.Key.StartsWith("vms.", StringComparison.Ordinal));
-        var alike = ofGuests[true].GroupBy(change => (Key: change.Key.Split('.', 3)[2], change.Text), change => change.Key.Split('.')[1]);
-        return
-        [
-            .. ofGuests[false].Select(change => $"{change}"),
-            .. alike.Select(vms => $"{vms.Key.Key} of {string.Join(", ", vms)}: {vms.Key.Text}"),
-        ];
     }
 }

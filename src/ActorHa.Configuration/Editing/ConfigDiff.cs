@@ -10,6 +10,9 @@ namespace ActorHa.Configuration;
 /// <param name="Text">A description of the change.</param>
 public sealed record ConfigChange(string Key, string Text)
 {
+    /// <summary>The guest that it concerns; null = none.</summary>
+    public VmName? Vm { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => $"{Key}: {Text}";
 }
@@ -45,34 +48,38 @@ public static class ConfigDiff
         foreach (var guest in before.Ignored.SymmetricExcept(after.Ignored))
             lines.Add(new($"ignored.{guest}", after.Ignored.Contains(guest) ? "added" : "removed"));
         CompareEntries(lines, "links", before.Links, after.Links, link => [.. link.Addresses.Select(at => (at.Key.Value, at.Value))]);
-        CompareEntries(lines, "vms", before.Vms, after.Vms, Show, (path, was, becomes) => CompareDefinitions(lines, path, was, becomes));
+        foreach (var vm in before.Vms.Keys.Union(after.Vms.Keys).OrderBy(vm => vm.Value, StringComparer.Ordinal))
+        {
+            var changes = ChangesOf($"vms.{vm}", before.Vms.GetValueOrDefault(vm), after.Vms.GetValueOrDefault(vm));
+            lines.AddRange(changes.Select(change => change with { Vm = vm }));
+        }
         CompareEntries(lines, "notify", before.Notify, after.Notify, n => [("by", n.By), .. n.Options.Select(o => (o.Key, o.Value))]);
         return lines;
     }
 
     private static void CompareEntries<TKey, TValue>(
         List<ConfigChange> lines, string group, IReadOnlyDictionary<TKey, TValue> before, IReadOnlyDictionary<TKey, TValue> after,
-        Func<TValue, List<(string, string)>> show, Action<string, TValue, TValue>? more = null) where TKey : notnull
+        Func<TValue, List<(string, string)>> show) where TKey : notnull
     {
         foreach (var key in before.Keys.Union(after.Keys).OrderBy(k => k.ToString(), StringComparer.Ordinal))
         {
             var was = before.TryGetValue(key, out var old);
             var becomes = after.TryGetValue(key, out var @new);
-            if (was && becomes)
-            {
-                CompareValues(lines, $"{group}.{key}", show(old!), show(@new!));
-                more?.Invoke($"{group}.{key}", old!, @new!);
-            }
+            if (was && becomes) CompareValues(lines, $"{group}.{key}", show(old!), show(@new!));
             else lines.Add(new($"{group}.{key}", becomes ? "added" : "removed"));
         }
     }
 
-    private static void CompareDefinitions(List<ConfigChange> lines, string path, VmConfig before, VmConfig after)
+    private static List<ConfigChange> ChangesOf(string path, VmConfig? before, VmConfig? after)
     {
-        if (before.Definition == after.Definition) return;
+        if (before is null || after is null) return [new(path, before is null ? "added" : "removed")];
+        List<ConfigChange> lines = [];
+        CompareValues(lines, path, Show(before), Show(after));
+        if (before.Definition == after.Definition) return lines;
         if (DefinitionDiff.Between(before.Definition, after.Definition) is { } changes)
             lines.AddRange(changes.Select(c => new ConfigChange($"{path}.definition", c)));
         else Compare(lines, $"{path}.definition", before.Definition, after.Definition);
+        return lines;
     }
 
     private static void CompareValues(

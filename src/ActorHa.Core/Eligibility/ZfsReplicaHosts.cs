@@ -128,8 +128,12 @@ public static class ZfsReplicaHosts
         return $"{host} lacks a disk of {vm}{instead}";
     }
 
-    /// <summary>Why a VM waits for its source, with both ways out.</summary>
-    internal static string WhyWait(ClusterState s, VmName vm, VmReplication r)
+    /// <summary>Why a VM waits for its source.</summary>
+    /// <param name="s">The state.</param>
+    /// <param name="vm">The VM.</param>
+    /// <param name="r">Its replication.</param>
+    /// <param name="offersLoss">The source is not on its way back. A recorded reason outlasts that, and never offers a loss.</param>
+    internal static string WhyWait(ClusterState s, VmName vm, VmReplication r, bool offersLoss = false)
     {
         if (r.Chosen is { } chosen)
             return $"waits for the copy on {chosen}, which an operator has chosen "
@@ -138,7 +142,8 @@ public static class ZfsReplicaHosts
         var config = s.Config.Vms[vm];
         var reasons = Others(s, config, r).Where(host => s.Host(host).IsLiving).Select(host => WhyNot(s, config, r, host) + LossOn(host));
         var why = string.Concat(reasons.Where(reason => reason.Length > 0).Distinct().Select(reason => $"; {reason}"));
-        return $"waits for {r.Source}, which alone has its newest data{why}. {Advice(s, vm, r)}";
+        var advice = offersLoss ? Advice(s, vm, r) : JoinAdvice(s, r) ?? $"It loses nothing if {r.Source} comes back with its disks";
+        return $"waits for {r.Source}, which alone has its newest data{why}. {advice}";
 
         string LossOn(MemberName host) => WhyNot(s, config, r, host) is not null && r.EndIn(s) is { At: { } at } end
             && r.On(host).Reported > end.Index && r.ReportOf(s, host)?.Snapshot is { } snapshot

@@ -39,7 +39,7 @@ public static class ConfirmCommand
             return Decision.Refused(sign, isTemporary: peer.Verdict is Verdict.Silent or Verdict.PoweredOff);
 
         var stated = new Proof(Proof.Person, [$"{c.Operator} states that the power of {c.Host} is physically removed", peer.Evidence]);
-        var fenced = ImmutableArray.Create<Event>(new HostFenced(request.Number, c.Host, request.Incarnation, stated));
+        var fenced = ImmutableArray.Create<Event>(HostFenced.Of(s, c.Host, stated));
         var takes = Takeover.Takes(s.Evolve(fenced, s.Index + 1), v);
         return new Decision(
             "fence confirm",

@@ -16,6 +16,10 @@ public sealed record FenceRequested(Epoch Request, MemberName Host, Incarnation 
     [Since("0.5.0")]
     public FenceReason? RecordedReason { get; init; }
 
+    /// <summary>The time since the host's last sign of life; null = its guests may have stopped earlier. It decides nothing.</summary>
+    [Since("0.9.0")]
+    public TimeSpan? Silence { get; init; }
+
     /// <summary>Why the fence is requested.</summary>
     [JsonIgnore]
     public FenceReason Reason => RecordedReason ?? FenceReasons.Implied(Operator);
@@ -35,6 +39,10 @@ public sealed record FenceRequested(Epoch Request, MemberName Host, Incarnation 
 /// <summary>Rule 9: the executor commits this before its first power-off command. A takeover is recorded with the same event.</summary>
 public sealed record FenceSwitching(Epoch Request, MemberName Host, MemberName Executor, AgentRun Run) : Event
 {
+    /// <summary>Only where this ends a dispute without a new challenge. See <see cref="FenceRequested.Silence"/>.</summary>
+    [Since("0.9.0")]
+    public TimeSpan? Silence { get; init; }
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).Request is not { } r || r.Number != Request
         ? s
@@ -131,6 +139,10 @@ public sealed record FenceDisputedByPeer(Epoch Request, MemberName Host) : Event
 /// <summary>A host that has disputed the request seems to have failed again. It gets the time of a challenge to answer.</summary>
 public sealed record FenceChallenged(Epoch Request, MemberName Host) : Event
 {
+    /// <inheritdoc cref="FenceRequested.Silence"/>
+    [Since("0.9.0")]
+    public TimeSpan? Silence { get; init; }
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).Request is not { } r || r.Number != Request
         ? s
@@ -149,6 +161,18 @@ public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Inca
     /// <summary>No policy powers the host on again, because somebody has shut it down, perhaps to work on it.</summary>
     [Since("0.5.0")]
     public bool StaysOff { get; init; }
+
+    /// <summary>The VMs that were lost with that boot, for their history. It decides nothing.</summary>
+    [Since("0.9.0")]
+    public ImmutableArray<VmName>? Lost { get; init; }
+
+    /// <summary>The proof of a host's open request. It does not wait for the upgrade that lets it name the VMs.</summary>
+    internal static HostFenced Of(ClusterState s, MemberName host, Proof proof)
+    {
+        var request = s.Host(host).Request!;
+        ImmutableArray<VmName> lost = [.. s.Vms.Keys.Where(vm => s.Owns(host, vm))];
+        return new(request.Number, host, request.Incarnation, proof) { Lost = s.AllRunThisRelease() && !lost.IsEmpty ? lost : null };
+    }
 
     /// <summary>The same proof, with the marks of an orderly shutdown where that is so.</summary>
     internal HostFenced Marked(ClusterState s)

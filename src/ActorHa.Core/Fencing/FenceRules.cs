@@ -256,7 +256,10 @@ internal static class FenceRules
 
     private static Decision Requested(ClusterState s, View v, MemberName host, PeerView peer)
     {
-        var requested = FenceBrake.Requested(s, host, v.Self, FenceReason.SilentHost);
+        var requested = FenceBrake.Requested(s, host, v.Self, FenceReason.SilentHost) with
+        {
+            Silence = PastFailover.SilenceToRecord(s, v, host),
+        };
         var number = requested.Request;
 
         // An unprotected host gets a request too: it may refute it or rejoin, or an operator may confirm. It is not powered off.
@@ -273,8 +276,7 @@ internal static class FenceRules
 
     private static Decision Proven(ClusterState s, View v, MemberName host, Proof proof, IEnumerable<Event> before)
     {
-        var r = s.Host(host).Request!;
-        Event[] events = [.. before, new HostFenced(r.Number, host, r.Incarnation, proof).Marked(s)];
+        Event[] events = [.. before, HostFenced.Of(s, host, proof).Marked(s)];
         var takes = Takeover.Takes(s.Evolve(events, s.Index + 1), v);
         return new Decision("prove", $"{host} is proven off{takes.Behind}", [.. events, .. takes.Events], proof.Says);
     }

@@ -110,7 +110,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     public Decision NewChallenge() => Decision.Record(
         "challenge",
         $"{host} reported that it is alive, but is {LostHosts.Say(_peer.Verdict)} again: challenged again (request {request.Number})",
-        new FenceChallenged(request.Number, host)).On(_peer.Evidence);
+        new FenceChallenged(request.Number, host) { Silence = PastFailover.SilenceToRecord(s, v, host) }).On(_peer.Evidence);
 
     /// <summary>A member that has heard the host since its dispute may challenge it at once. Any other may miss its heartbeats.</summary>
     private bool HasListenedSinceDispute => v.HasSignOf(_peer, since: h.Spoke) || v.SinceLearned(h.Spoke) >= _timers.AgentGrace;

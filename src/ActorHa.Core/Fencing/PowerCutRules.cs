@@ -14,7 +14,8 @@ internal static class PowerCutRules
     public static Event[] Authorise(ClusterState s, View v, MemberName host, Epoch request)
     {
         var h = s.Host(host);
-        var switching = new FenceSwitching(request, host, v.Self, v.Run);
+        var silence = h.Request?.Phase(h) == FencePhase.Disputed ? PastFailover.SilenceToRecord(s, v, host) : null;
+        var switching = new FenceSwitching(request, host, v.Self, v.Run) { Silence = silence };
         var reason = h.Request?.Reason ?? FenceReason.SilentHost;
         if (h.OpenCut is not null || !IsToBeUndone(s, reason)) return [switching];
 

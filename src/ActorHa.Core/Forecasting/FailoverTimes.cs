@@ -38,7 +38,7 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
     public Dictionary<VmName, TimeSpan> Of(HostForecast forecast)
     {
         var timers = config.Timers;
-        var byDevice = Median(_past.Where(f => f.Proof.Method == Proof.Device).Select(f => f.Fenced))
+        var byDevice = Median(_past.Where(f => f.Proof.Method == Proof.Device).Select(WithoutDelays))
             ?? timers.LookAfter + timers.Settle + (DeviceCall(forecast.Host) * CallsOfAProof);
         var fenced = forecast.WatchdogWait is { } wait ? timers.SuspectAfter - timers.Challenge + wait : byDevice;
         var (inFailovers, recent) = StartsWithoutWaits();
@@ -64,6 +64,10 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
         }
         return running;
     }
+
+    /// <summary>A request that came late, as after maintenance, says nothing about the next failover.</summary>
+    private TimeSpan WithoutDelays(PastFailover failover) =>
+        failover.Fenced - failover.Noticed + PastFailover.UsualSilence(failover.Request, config.Timers);
 
     /// <summary>In a failover, a container's start includes its waits. The forecast counts those as they would be now.</summary>
     private (ILookup<VmName, TimeSpan> InFailovers, ILookup<VmName, TimeSpan> Recent) StartsWithoutWaits()

@@ -55,10 +55,11 @@ internal sealed class GuestFindings
         if (guest.Disks.Misses > 0 || _now - guest.Resumes.At < ResumeHolds) return Report(GuestFinding.Pending);
         // After a restart of the agent, the journal alone knows that the disks were lost.
         if (guest.State.Health?.Failure?.Cause == FailureCause.Storage && guest.Disks.Last is null) return Report(GuestFinding.Pending);
+        if (guest.Config is null) return Report(GuestFinding.Answers);
         if (guest.Sign == GuestSign.Crashed) return Report(GuestFinding.Crashed, guest.SignDetail);
         if (guest.IsInResetLoop(_now))
             return Report(
-                GuestFinding.Crashed, $"it was reset {guest.Config!.MaxResets} times within {Spans.Of(guest.Config.ResetWindow)}");
+                GuestFinding.Crashed, $"it was reset {guest.Config.MaxResets} times within {Spans.Of(guest.Config.ResetWindow)}");
         if (guest.Probes.All(p => p.Is(ProbeOutcome.Answers))) return Report(GuestFinding.Answers, guest.Digest);
         if (Failed(guest) is not { } failed)
             return guest.Probes.FirstOrDefault(p => p.Unknowns >= p.Config!.Misses) is { } broken

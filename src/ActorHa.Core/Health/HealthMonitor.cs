@@ -62,11 +62,12 @@ public sealed class HealthMonitor
     {
         foreach (var gone in _guests.Values.Where(guest => !s.Config.Vms.ContainsKey(guest.Vm)).ToList())
             if (!gone.Leave(now)) _guests.Remove(gone.Vm);
-        // A VM without a health block is followed from its hypervisor's first report, so that it is resumed after an I/O error.
+        // The disks of this host's guests are read even without a health block.
         foreach (var (vm, config) in s.Config.Vms)
-            if (config.Health is not null || _guests.ContainsKey(vm)) Of(vm).Follow(s, v, config, now);
+            if (config.Health is not null || s.Owns(v.Self, vm) || _guests.ContainsKey(vm)) Of(vm).Follow(s, v, config, now);
         // This monitor is not notified when the view changes.
         if (_guests.Values.Any(guest => guest.Config is not null || guest.MayNeedResume)) WakeAt(now + WhileBooting);
+        else if (_guests.Values.Any(guest => guest is { IsOwn: true, IsProbed: false })) WakeAt(now + DisksEvery);
     }
 
     private void Count(View v)
@@ -139,7 +140,6 @@ public sealed class HealthMonitor
         if (!guest.IsJudged) return null;
         if (!guest.IsOwn) return v.IsHost && guest.ToCheck is { Cause: FailureCause.Storage } ? LostDisksEvery : null;
         if (guest.Sign == GuestSign.IoError || guest.Disks.Misses > 0) return LostDisksEvery;
-        if (guest.Config is null) return null;
         return guest.Probes.Any(p => p.FirstMiss > guest.Disks.Asked) ? TimeSpan.Zero : DisksEvery;
     }
 
@@ -147,9 +147,9 @@ public sealed class HealthMonitor
     {
         var own = ImmutableSortedDictionary.CreateBuilder<VmName, GuestReport>();
         var others = ImmutableSortedDictionary.CreateBuilder<VmName, CheckReport>();
-        foreach (var guest in _guests.Values.Where(g => g.Config is not null))
+        foreach (var guest in _guests.Values)
         {
-            if (guest.IsOwn) own[guest.Vm] = findings.OfOwn(guest);
+            if (guest.IsOwn && findings.OfOwn(guest) is var report && IsNeeded(guest, report)) own[guest.Vm] = report;
             if (guest is not { IsJudged: true, ToCheck: { Cause: not FailureCause.Crash } failure }) continue;
             if (findings.OfOther(guest) is { } result) others[guest.Vm] = new(failure.Index, result);
         }
@@ -158,6 +158,10 @@ public sealed class HealthMonitor
         if (isSame && (!mayAct || now - _said.At < RepeatEvery)) return null;
         return _said = new(own.ToImmutable(), others.ToImmutable(), now);
     }
+
+    /// <summary>Of a guest without a health block, only the loss of its disks and the end of that loss are news.</summary>
+    private static bool IsNeeded(MonitoredGuest guest, GuestReport report) =>
+        guest.Config is not null || report.Finding == GuestFinding.StorageLost || guest.State.Health?.Failure is not null;
 
     private void WakeAt(Instant at) => NextStep = NextStep < at ? NextStep : at;
 }

@@ -32,13 +32,17 @@ internal static class HealthRules
         s.Maintenance is null && s.OperationOf(vm)?.Task.Kind == OperationKind.Backup && s.Vm(vm) is { Active: true, Wanted: true }
         && CheckPause.Of(s.Vm(vm)) is null;
 
+    /// <summary>Whether such a failure counts. Every guest's disks are monitored, and the rest only with a health block.</summary>
+    public static bool IsMonitored(VmConfig? config, GuestFailure? failure) =>
+        config is not null && (config.Health is not null || failure is null or { Cause: FailureCause.Storage });
+
     /// <summary>The owner records that guests answer, have failed, or no longer count as failed.</summary>
     public static Decision? Record(ClusterState s, View v, Refusals no)
     {
         List<(string Sentence, Event Event)>? changes = null;
         foreach (var own in s.Own(v))
         {
-            if (own.State.Health is null && own.Config?.Health is null) continue;
+            if (own.State.Health is null && !v.Guests.Own.ContainsKey(own.Vm)) continue;
             if (own.State.Active && Change(s, v, own, no) is { } change && (changes ??= []).Count < MaxPerEntry) changes.Add(change);
         }
         return Entry("guest", changes);
@@ -87,7 +91,7 @@ internal static class HealthRules
                 AlarmKind.GuestFailed,
                 vm.Value,
                 $"{vm} does not answer on {v.Self} ({down.Detail}): it is not restarted while {s.OperationOf(vm)} is running");
-        if ((own.Config?.Health is null ? "it is no longer monitored" : WhyNotJudged(s, vm, seen)) is { } why)
+        if ((IsMonitored(own.Config, health.Failure) ? WhyNotJudged(s, vm, seen) : "it is no longer monitored") is { } why)
             return health.Failure is null ? null : ($"the failure of {vm} is not acted on: {why}", ended);
         if (ReportOf(v, own) is not { } report) return null;
         if (CauseOf(report) is { } cause)
@@ -105,7 +109,7 @@ internal static class HealthRules
     private static (string, Event)? Answered(View v, in SeenVm own, GuestHealth health, GuestReport report)
     {
         var (vm, state, _, _) = own;
-        if (own.Config!.Health!.Probes.IsEmpty)
+        if (own.Config!.Health is null or { Probes.IsEmpty: true })
         {
             if (health.Failure is not null) return ($"{vm} works again on {v.Self}", new GuestFailureEnded(vm, state.Epoch));
         }

@@ -55,8 +55,8 @@ internal sealed class MonitoredGuest(VmName vm)
     /// <summary>Resumes in a row that were followed by another I/O error, and when the last one was ordered.</summary>
     public (int Count, Instant? At) Resumes { get; set; }
 
-    /// <summary>The failure that another host has recorded, for this member to check.</summary>
-    public GuestFailure? ToCheck => IsOwn ? null : State.Health?.Failure;
+    /// <summary>The failure that another host has recorded, for this member to check. Only a health block can act on the result.</summary>
+    public GuestFailure? ToCheck => IsOwn || Config is null ? null : State.Health?.Failure;
 
     private List<ProbeState> AllProbes { get; set; } = [];
 

@@ -58,11 +58,13 @@ internal static class RecoveryRules
 
     private static Recovery Plan(ClusterState s, View v, VmName vm, GuestReport? report)
     {
-        var (state, config) = (s.Vm(vm), s.Config.Vms[vm].Health!);
+        var state = s.Vm(vm);
         var (health, failure, owner) = (state.Health!, state.Health!.Failure!, state.Owner!.Host);
         if (health.Restart is { } restart)
             return StorageRules.Stuck(s, v, vm) ?? Recovery.UnderWay($"it is being restarted on {restart.Host}");
         if (failure.Cause == FailureCause.Storage) return StorageRules.Plan(s, v, vm, report);
+
+        var config = s.Config.Vms[vm].Health!;
         if (config.Action == HealthAction.Notify) return Recovery.Alarm("it is not restarted, because its health action is notify");
         if (failure.Cause == FailureCause.Probe && Unconfirmed(s, v, vm, report) is { } unconfirmed) return unconfirmed;
         if (health.Restarts < config.Restarts) return Recovery.On(owner);

@@ -17,7 +17,8 @@ public static class StorageRules
     {
         foreach (var (vm, state) in s.Derived.FailedGuests)
         {
-            if (!IsStuck(s, v, vm) || state.Health!.Restart!.Host != v.Self || !s.Config.Vms[vm].Health!.StorageFence) continue;
+            if (!IsStuck(s, v, vm) || state.Health!.Restart!.Host != v.Self) continue;
+            if (s.Config.Vms[vm].Health is not { StorageFence: true }) continue;
             if (s.OperationOf(vm) is not null || !v.Well || v.Stopping || v.IsLate(s.Config.Timers)) continue;
             // If the storage has gone here too, a fence would only stop the owner's other VMs.
             var canRead = v.Guests.Others.GetValueOrDefault(vm) == new CheckReport(state.Health.Failure!.Index, CheckResult.Works);
@@ -43,7 +44,7 @@ public static class StorageRules
         var checks = s.Vm(vm).Health!.Failure!.Checks;
         if (!checks.IsEmpty && checks.Values.All(c => c.Result == CheckResult.Fails))
             return Recovery.Alarm($"no other host can read them either; {Waits}");
-        if (s.Config.Vms[vm].Health!.StorageMoveAfter is not { } limit) return Recovery.Alarm(Waits);
+        if (s.Config.Vms[vm].Health?.StorageMoveAfter is not { } limit) return Recovery.Alarm(Waits);
         // After an outage of the storage itself, another host may have it back a moment sooner.
         bool HasRead(MemberName host) =>
             checks.GetValueOrDefault(host) is { Result: CheckResult.Works } check && v.SinceLearned(check.Index) >= limit;

@@ -53,6 +53,13 @@ internal static class WaitingVms
             WaitKind.RestoredJournal => AlarmKind.JournalPutBack,
             _ => AlarmKind.VmWaits,
         };
-        return new(vm.Value, $"{vm} {placed.Reason}", kind);
+        return new(vm.Value, $"{vm} {WithWayOut(s, v, vm, placed.Reason)}", kind);
+    }
+
+    /// <summary>Only this member's view can tell whether a replicated VM's source is on its way back.</summary>
+    private static string? WithWayOut(ClusterState s, View v, VmName vm, string? reason)
+    {
+        if (s.Vm(vm).Replication is not { } r || SourceWait.MayBeReturning(s, v, r)) return reason;
+        return reason == ZfsReplicaHosts.WhyWait(s, vm, r) ? ZfsReplicaHosts.WhyWait(s, vm, r, offersLoss: true) : reason;
     }
 }

@@ -72,6 +72,7 @@ internal static class ReplicaWarnings
         // These waits end by themselves, so they offer no loss.
         if (r.Takeover?.Host == owner) return $"waits while {owner} prepares its replica";
         var isSourceBack = !r.IsSourceLost(s) && r.Chosen is null && (r.Source == v.Self || v.Peer(r.Source).IsHeard);
-        return isSourceBack ? $"waits for its last writes, which {r.Source} is about to send" : ZfsReplicaHosts.WhyWait(s, vm, r);
+        if (isSourceBack) return $"waits for its last writes, which {r.Source} is about to send";
+        return ZfsReplicaHosts.WhyWait(s, vm, r, offersLoss: !SourceWait.MayBeReturning(s, v, r));
     }
 }

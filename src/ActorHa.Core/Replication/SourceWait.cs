@@ -14,6 +14,12 @@ internal static class SourceWait
     /// <summary>A host may import its pool some time after its agent has started.</summary>
     private static readonly TimeSpan PoolWithin = TimeSpan.FromMinutes(1);
 
+    /// <summary>A host that has had power for so long, and is still silent, is not taken to be booting.</summary>
+    private static readonly TimeSpan BootsWithin = TimeSpan.FromMinutes(10);
+
+    /// <summary>A host that has joined begins to send within this time.</summary>
+    private static readonly TimeSpan SendsWithin = TimeSpan.FromMinutes(1);
+
     /// <summary>Whether the VM still waits.</summary>
     public static bool Lasts(ClusterState s, View v, VmName vm)
     {
@@ -34,6 +40,32 @@ internal static class SourceWait
         // Only the VM's owner ends the wait. Another member may not read the device, so it assumes the longest one.
         var hasReturnedLately = !s.Owns(v.Self, vm) || v.Now - v.Peer(r.Source).PowerBackAt < wait;
         return hasReturnedLately && sinceEnd < PowerWithin + wait;
+    }
+
+    /// <summary>Whether the source may be booting or joining, so that nobody is to be offered a loss. A witness cannot tell.</summary>
+    public static bool MayBeReturning(ClusterState s, View v, VmReplication r)
+    {
+        if (r.EndIn(s) is { LacksDisks: true }) return false;
+        if (!v.IsHost) return true;
+
+        var (host, peer) = (s.Host(r.Source), v.Peer(r.Source));
+        if (HasJustReturned(s, v, r.Source)) return true;
+        if (r.Source == v.Self || peer.IsHeard) return false;
+
+        var isBooting = peer.Power == Power.On || LostMajority.Answers(v, r.Source);
+        var silentFor = peer.PowerBackAt is { } back ? v.Now - back : v.Now - v.HeardOf(peer);
+        if (isBooting && silentFor < BootsWithin) return true;
+        return IsPowerOwed(s, r.Source) && v.SinceLearned(host.LastFenced) < PowerWithin;
+    }
+
+    /// <summary>Whether a source has booted so recently that it may not have sent its last writes yet.</summary>
+    public static bool HasJustReturned(ClusterState s, View v, MemberName source)
+    {
+        if (source == v.Self) return v.Now - v.CameUp < SendsWithin;
+        if (s.Host(source) is not { IsLiving: true } host || host.Joined == Incarnation.None) return false;
+
+        // For a moment after its join, there is no verdict on a host.
+        return !v.Peers.TryGetValue(source, out var peer) || v.Now - peer.BootLearnedAt < SendsWithin;
     }
 
     /// <summary>Whether a fence of this host would be followed by a boot for which the VM waits.</summary>

@@ -37,10 +37,6 @@ public static class LostMajority
     public static bool AreOtherHostsOff(ClusterState s, View v) =>
         s.ConfigNumber > 0 && s.Config.Hosts.Keys.All(host => host == v.Self || v.Peer(host).Verdict == Verdict.PoweredOff);
 
-    /// <summary>Whether a guest that should run is certain not to.</summary>
-    public static bool KnowsOfDownGuests(ClusterState s, View v) =>
-        AreOtherHostsOff(s, v) && !s.IsStopped && s.Config.Vms.Keys.Any(vm => s.Vm(vm).Wanted && !(s.Owns(v.Self, vm) && s.Vm(vm).Active));
-
     /// <summary>A host that ActorHa has powered off, and that may be the missing vote (CASES.md, 16).</summary>
     public static MemberName? SwitchedOffHost(ClusterState s) =>
         s.Hosts.Where(host => host.Value.SwitchedOff is not null).Select(host => (MemberName?)host.Key).FirstOrDefault();

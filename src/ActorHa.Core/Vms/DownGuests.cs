@@ -1,14 +1,6 @@
-using System.Collections.Immutable;
-
 namespace ActorHa.Core;
 
-/// <summary>A guest that is down and needs a person.</summary>
-/// <param name="Vm">The guest.</param>
-/// <param name="LostHost">Its host, if that has stopped responding and is not proven off.</param>
-/// <param name="Because">Why it stays down, as a sentence.</param>
-public sealed record DownGuest(VmName Vm, MemberName? LostHost, string Because);
-
-/// <summary>Says which guests are down, and whether waiting will help. The status and the notifications ask it; no rule does.</summary>
+/// <summary>Whether waiting will help a guest that is down. <see cref="GuestAnswers"/> gives the result; no rule asks either.</summary>
 public static class DownGuests
 {
     /// <summary>A wait that could still end by itself needs a person too after this time.</summary>
@@ -20,62 +12,34 @@ public static class DownGuests
     /// <summary>Each retry of a blocked start resets the guest's age, so they are counted. So many take about two minutes.</summary>
     private const int OverdueTries = 40;
 
-    /// <summary>
-    /// The guests that are down and for which waiting will not help, as far as this member can tell. A person is called as soon as one
-    /// member names a guest. Without a quorum a member cannot know what runs, and names none.
-    /// </summary>
-    public static ImmutableArray<DownGuest> NeedingAPerson(ClusterState s, View v) =>
-        NeedingAPerson(s, v, ClusterDecider.Decide(s, v).Refusals);
+    /// <summary>A host's guests may be down when it has not responded for this time.</summary>
+    public static readonly TimeSpan MissingAfter = TimeSpan.FromSeconds(3);
 
-    /// <summary>The same for a caller that already has the rules' refusals for this state and view.</summary>
-    public static ImmutableArray<DownGuest> NeedingAPerson(ClusterState s, View v, IReadOnlyList<Refusal> refusals)
-    {
-        if (!v.Quorate || s.IsObserving || s.IsStopped) return [];
-        var down = ImmutableArray.CreateBuilder<DownGuest>();
-        foreach (var host in s.Config.Hosts.Keys)
-        {
-            var lost = LostWith(s, v, host);
-            if (lost.IsEmpty || WhyStuck(s, v, refusals, host) is not { } why) continue;
-            down.AddRange(lost.Select(vm => new DownGuest(vm, host, why)));
-        }
-        var mayGetAHost = MayGetAHost(s, v, refusals);
-        foreach (var alarm in refusals.Where(refusal => KeepsDown(s, v, refusal, mayGetAHost)).DistinctBy(refusal => refusal.Subject))
-            down.Add(new(new(alarm.Subject), null, alarm.Because));
-        return down.ToImmutable();
-    }
+    /// <summary>By then another host has recorded that a host has lost its guests' network.</summary>
+    private static readonly TimeSpan IsolationRecordedWithin = TimeSpan.FromSeconds(15);
 
-    /// <summary>
-    /// The guests with which the headline begins: those that need a person, and those that were reported so and are being tried again.
-    /// </summary>
-    public static ImmutableArray<DownGuest> StayingDown(ClusterState s, View v, IReadOnlyList<Refusal> refusals)
-    {
-        if (!v.Quorate || s.IsObserving || s.IsStopped) return [];
-        var retried =
-            from vm in s.Config.Vms.Keys
-            where s.Vm(vm) is { Wanted: true, Active: false, Tries: > 0 } && s.Maintenance is null
-            select new DownGuest(vm, null, $"{vm} has failed on every host, and is being tried again");
-        return [.. NeedingAPerson(s, v, refusals).Concat(retried).DistinctBy(guest => guest.Vm)];
-    }
+    /// <summary>See <see cref="PeerView.IsNewlyRelayed"/>.</summary>
+    /// <param name="relayedFor">The time from the peer's last direct heartbeat to its last relayed one.</param>
+    internal static bool IsNewlyRelayed(TimeSpan? relayedFor) => relayedFor >= MissingAfter && relayedFor < IsolationRecordedWithin;
 
-    /// <summary>Whether the guest's host has stopped responding, and is not proven off.</summary>
-    public static bool IsLost(ClusterState s, View v, VmName vm)
-    {
-        if (!s.IsOwned(vm)) return false;
-        var host = s.Vm(vm).Owner!.Host;
-        return host != v.Self && v.Peer(host).Verdict is Verdict.Silent or Verdict.PoweredOff;
-    }
+    /// <summary>Whether another host has been silent for its whole time, or is read as off.</summary>
+    public static bool HasStopped(View v, MemberName host) =>
+        host != v.Self && v.Peer(host).Verdict is Verdict.Silent or Verdict.PoweredOff;
 
-    /// <summary>The guests that should run, and are lost with this host.</summary>
-    public static ImmutableArray<VmName> LostWith(ClusterState s, View v, MemberName host) =>
-        [.. s.Config.Vms.Keys.Where(vm => s.Vm(vm).Wanted && s.Owns(host, vm) && IsLost(s, v, vm))];
+    /// <summary>Whether a host has stopped responding, or may have.</summary>
+    public static bool IsMissing(View v, MemberName host) =>
+        HasStopped(v, host) || (!LostMajority.Answers(v, host) && SilenceOf(v, host) >= MissingAfter);
+
+    /// <summary>The time since a host's last sign of life, or since this member began to listen.</summary>
+    public static TimeSpan SilenceOf(View v, MemberName host) => v.Now - (v.Peer(host).LivedAt ?? v.HeardOf(v.Peer(host)));
 
     /// <summary>What will become of the guests that are lost with this host.</summary>
     public static LostHostOutlook OutlookOf(ClusterState s, View v, IReadOnlyList<Refusal> refusals, MemberName host)
     {
         if (s.Maintenance is not null) return LostHostOutlook.Maintenance;
-        if (s.IsStopped) return LostHostOutlook.ClusterStopped;
         var alarms = AlarmsOf(refusals, host).Select(alarm => alarm.Kind).ToList();
-        if (alarms.Contains(AlarmKind.NothingToRecover) || !LostWith(s, v, host).Any(s.MayMove)) return LostHostOutlook.TiedToHost;
+        var mayAnyMove = s.Config.Vms.Keys.Any(vm => s.Vm(vm).Wanted && s.Owns(host, vm) && s.MayMove(vm));
+        if (alarms.Contains(AlarmKind.NothingToRecover) || !mayAnyMove) return LostHostOutlook.TiedToHost;
         if (!s.Host(host).IsClosed && alarms.Count > 0) return LostHostOutlook.NotFenced;
         var isUnproven = alarms.Exists(kind => kind is AlarmKind.NotProvenOff or AlarmKind.NotProtected or AlarmKind.TwoProofs);
         if (!isUnproven) return LostHostOutlook.AwaitsFence;
@@ -97,10 +61,10 @@ public static class DownGuests
         || WatchdogProtection.IsAllOf(s.Config.Hosts[host]);
 
     /// <summary>Why the guests of a lost host need a person; null while waiting may help.</summary>
-    private static string? WhyStuck(ClusterState s, View v, IReadOnlyList<Refusal> refusals, MemberName host)
+    internal static string? WhyStuck(ClusterState s, View v, IReadOnlyList<Refusal> refusals, MemberName host)
     {
-        var silence = v.Now - v.HeardOf(v.Peer(host));
-        if (silence < MinAge) return null;
+        var silence = SilenceOf(v, host);
+        if (!HasStopped(v, host) || silence < MinAge) return null;
         var brake = AlarmsOf(refusals, host).FirstOrDefault(alarm => alarm.Kind == AlarmKind.Brake);
         var watchdogWait = s.Host(host).Watchdog is null ? TimeSpan.Zero : WatchdogProtection.ExpectedWait(s, host);
         return OutlookOf(s, v, refusals, host) switch
@@ -128,10 +92,9 @@ public static class DownGuests
     }
 
     /// <summary>Whether a refusal is the alarm of a guest that needs a person, although its host is not lost.</summary>
-    private static bool KeepsDown(ClusterState s, View v, Refusal refusal, bool mayGetAHost)
+    internal static bool KeepsDown(ClusterState s, View v, Refusal refusal, bool mayGetAHost)
     {
         var vm = new VmName(refusal.Subject);
-        if (!s.Config.Vms.ContainsKey(vm) || !s.Vm(vm).Wanted || IsLost(s, v, vm)) return false;
         var state = s.Vm(vm);
         if (s.PhaseOf(vm) == VmPhase.Active) return state.Health?.Failure is { } failure && StaysFailed(v, refusal, failure);
         var age = v.SinceLearned(state.Since);
@@ -154,7 +117,7 @@ public static class DownGuests
     };
 
     /// <summary>Whether a host or its memory may become available without a person. A witness cannot see a host boot.</summary>
-    private static bool MayGetAHost(ClusterState s, View v, IReadOnlyList<Refusal> refusals)
+    internal static bool MayGetAHost(ClusterState s, View v, IReadOnlyList<Refusal> refusals)
     {
         var isMemoryFreed = s.Config.Vms.Keys.Any(vm => s.PhaseOf(vm) == VmPhase.Stopping);
         return !v.IsHost || isMemoryFreed || s.Config.Hosts.Keys.Any(host => MayReturn(s, v, refusals, host));

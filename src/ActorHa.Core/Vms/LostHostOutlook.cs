@@ -12,9 +12,6 @@ public enum LostHostOutlook
     /// <summary>Nothing fails over until maintenance ends.</summary>
     Maintenance,
 
-    /// <summary>An operator has stopped all guests.</summary>
-    ClusterStopped,
-
     /// <summary>They can run nowhere else.</summary>
     TiedToHost,
 

@@ -211,6 +211,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
             ReachedAt = _reachedAt,
             // While the peer boots, another member may hear it a moment before we do.
             Direct = IsRecent(_lastBeat?.At, now) || IsRecent(_signs.FirstHeardAt, now),
+            IsNewlyRelayed = DownGuests.IsNewlyRelayed(_signs.HeardAt - _lastBeat?.At),
             Power = power?.Power ?? Power.Unknown,
             IsPowerOld = power is not null && _queries.IsPowerOld,
             OffSince = _offReadings.Since(now, LastResponse),

@@ -23,6 +23,9 @@ public sealed record PeerView
     /// <summary>Its heartbeats arrive directly, or it was first heard only just now; false = only other members receive them.</summary>
     public bool Direct { get; init; }
 
+    /// <summary>Its heartbeats have just begun to reach only other members. No rule asks this.</summary>
+    public bool IsNewlyRelayed { get; init; }
+
     /// <summary>The newest reading of its power since the silence began; Unknown if there is none.</summary>
     public Power Power { get; init; }
 
@@ -85,6 +88,7 @@ public sealed record PeerView
         && AnsweredAt.HasValue == other.AnsweredAt.HasValue
         && Verdict == other.Verdict
         && Direct == other.Direct
+        && IsNewlyRelayed == other.IsNewlyRelayed
         && EverHeard == other.EverHeard
         && Power == other.Power
         && IsPowerOld == other.IsPowerOld

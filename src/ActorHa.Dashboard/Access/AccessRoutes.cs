@@ -13,6 +13,8 @@ namespace ActorHa.Dashboard.Access;
 /// <param name="url">Where browsers find the dashboard, which may be a reverse proxy.</param>
 internal sealed class AccessRoutes(DashboardContent content, PasswordGate gate, Sessions sessions, Uri? url)
 {
+    private const string NoOperators = "There is no operator yet. To add one, run: actorha dashboard user set NAME --operator";
+
     /// <summary>Whether a browser says that another site has caused this request. Another port of this host gets its cookies too.</summary>
     public bool IsFromElsewhere(HttpRequest request)
     {
@@ -38,7 +40,8 @@ internal sealed class AccessRoutes(DashboardContent content, PasswordGate gate, 
         }
         else
         {
-            await AskAsync(context, 401, null);
+            var hadASession = context.User.Identity is { IsAuthenticated: true };
+            await AskAsync(context, 401, hadASession ? "Your session has ended. Sign in again." : null);
         }
         return null;
     }
@@ -48,11 +51,11 @@ internal sealed class AccessRoutes(DashboardContent content, PasswordGate gate, 
         sessions.UserOf(context.User) is null ? () => gate.Find(user.Name) == user : () => sessions.UserOf(context.User) is not null;
 
     /// <summary>Lets a viewer sign in as another user.</summary>
-    public async Task OfferAsync(HttpContext context)
-    {
-        if (gate.HasUsers) await AskAsync(context, 200, null);
-        else context.Response.Redirect("/");
-    }
+    public Task OfferAsync(HttpContext context) => AskAsync(context, 200, gate.HasUsers ? null : NoOperators);
+
+    /// <summary>Answers a viewer who has opened an action.</summary>
+    public Task RefuseViewerAsync(HttpContext context) =>
+        AskAsync(context, 403, $"Only operators may do this. {(gate.HasUsers ? "Sign in as one." : NoOperators)}");
 
     public async Task SignInAsync(HttpContext context)
     {

@@ -78,7 +78,7 @@ async function refresh(version) {
   isFetching = true;
   try {
     const answer = await fetch(location.href, { signal: AbortSignal.timeout(15000) });
-    if (answer.status === 401) location.reload();
+    if (answer.status === 401) return location.reload();
     if (!answer.ok) throw new Error(answer.statusText);
     const page = new DOMParser().parseFromString(await answer.text(), 'text/html');
     showTimes(page);
@@ -109,11 +109,34 @@ function connect() {
     if (version === shown) setStale(false);
     else if (!isFetching) refresh(version);
   };
-  events.onerror = () => {
-    setStale(true);
-    // The stream was refused, perhaps because the session has ended.
-    if (events.readyState === EventSource.CLOSED) fetch('/').then(answer => answer.status === 401 && location.reload(), () => {});
+  // The stream also ends with the session, and the server then still answers.
+  events.onerror = async () => {
+    const answer = await fetch('/', { method: 'HEAD', signal: AbortSignal.timeout(STALE_AFTER_MS) }).catch(() => null);
+    if (answer?.status === 401) location.reload();
+    else setStale(true);
   };
+}
+
+// A form has its times in UTC, and the user reads and types them in the browser's time, as the page shows all others.
+function useLocalTimes(form) {
+  const inputs = [...form.querySelectorAll('[type=datetime-local]')];
+  for (const input of inputs.filter(input => input.value)) {
+    const at = new Date(`${input.defaultValue}Z`);
+    input.valueAsNumber = at.getTime() - at.getTimezoneOffset() * 60000;
+  }
+  form.addEventListener('formdata', ({ formData }) => {
+    for (const input of inputs.filter(input => input.value)) formData.set(input.name, new Date(input.value).toISOString());
+  });
+}
+
+// A double tap must not give a command twice.
+function submitOnce(form) {
+  let isSent = false;
+  form.addEventListener('submit', event => {
+    if (isSent) event.preventDefault();
+    isSent = true;
+  });
+  addEventListener('pageshow', () => { isSent = false; });
 }
 
 function check() {
@@ -122,6 +145,8 @@ function check() {
   if (now - Math.max(lastAnswer, connected) > RECONNECT_AFTER_MS) connect();
 }
 
+document.querySelectorAll('#filters').forEach(useLocalTimes);
+document.querySelectorAll('#action').forEach(submitOnce);
 if (document.querySelector('main').dataset.follows) {
   showTimes(document);
   document.addEventListener('input', findVms);

@@ -1,7 +1,6 @@
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 using Prometheus;
-using VmState = ActorHa.Ports.Api.VmState;
 
 namespace ActorHa.Dashboard.Monitoring;
 
@@ -74,7 +73,9 @@ internal sealed class ClusterMetrics
     private void AddVms(IReadOnlyList<VmDto> vms)
     {
         Vm("wanted", "1 unless the VM was stopped on purpose.", vm => vm.Wanted);
-        Vm("running", "1 if the VM runs and is not paused.", vm => vm is { State: VmState.Active, Paused: false });
+        Vm("running", "1 if the VM runs and is not paused.", vm => vm is { Condition: GuestCondition.Runs, Paused: false });
+        Vm("down", "1 if the VM should run, and does not serve its users.", vm => vm.IsDown);
+        Vm("needs_person", "1 if the VM is down, and waiting will not help.", vm => vm.Condition == GuestCondition.NeedsPerson);
         const string answers = "1 if the guest of a running VM with a health block has not failed, and its probes answer.";
         Gauges("vm_guest_answers", answers, "vm", vms, vm => vm.Name, vm => vm.Guest is { } guest ? One(guest.Answers) : null);
         var places = _factory.CreateGauge("actorha_vm_host_info", "The host that has the VM.", "vm", "host");
@@ -110,7 +111,7 @@ internal sealed class ClusterMetrics
         Gauges("forecast_stranded_vms", stranded, "host", picture.Forecast.Hosts, host => host.Host, host => host.Stranded);
         var last = picture.Failovers.DistinctBy(failover => failover.Host).ToList();
         Last("timestamp", "When the host's last failover was noticed.", f => f.Request.When.ToUnixTimeMilliseconds() / 1000.0);
-        Last("duration", "How long it took until the last VM ran again.", f => f.Took?.TotalSeconds);
+        Last("duration", "The time from its last heartbeat until the last VM ran again.", f => f.Took?.TotalSeconds);
 
         void Last(string name, string help, Func<PastFailover, double?> of) =>
             Gauges($"last_failover_{name}_seconds", help, "host", last, failover => failover.Host.Value, of);

@@ -45,6 +45,14 @@ public sealed record HistoryEntryDto(
     DateTimeOffset? Learned = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Lost = false)
 {
+    /// <summary>Its place among the entries of all journal generations, as <c>behind</c> takes it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Position { get; init; }
+
+    /// <summary>What its configuration has changed, one line for each key. A query for a guest gives only that guest's lines.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Changes { get; init; }
+
     /// <summary>The result, if this entry ends a fence drill.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DrillResultDto? Drill { get; init; }

@@ -34,13 +34,17 @@ public sealed record HistoryGroup(string? Title)
         order.Reverse();
         return [.. order.Distinct<HistoryGroup>(ReferenceEqualityComparer.Instance)];
 
+        static bool IsProof(HistoryEntryDto entry) => entry.Step?.Vms is not null;
+
         HistoryGroup? GroupOf(HistoryEntryDto entry)
         {
             if (entry is not { Lost: false, Step: var (kind, subject) }) return null;
             var open = (kind is HistoryStepDto.Fence ? hosts : vms).GetValueOrDefault(subject);
             return kind switch
             {
-                HistoryStepDto.Fence or HistoryStepDto.Move when open is not null => open,
+                // A filter may have left out the request between two proofs.
+                HistoryStepDto.Fence or HistoryStepDto.Move when open is not null && !(IsProof(entry) && open.Entries.Exists(IsProof)) =>
+                    open,
                 HistoryStepDto.FenceRequested or HistoryStepDto.Fence => hosts[subject] = new($"Fencing of {subject}"),
                 HistoryStepDto.MoveOrdered or HistoryStepDto.Move => vms[subject] = new($"Move of {subject}"),
                 _ when open is null || entry.When - open.Entries[^1].When > PastFailover.Window => null,

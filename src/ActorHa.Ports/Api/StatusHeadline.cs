@@ -76,11 +76,15 @@ public sealed class StatusHeadline
             return new("No", $"{Vms(worst.Stranded)} would stay down if {worst.Host} died{why}.", HeadlineTone.Bad);
         }
 
-        var down = status.Vms.Count(vm => vm is { Wanted: true, State: VmState.Waiting or VmState.Failed });
-        if (down > 0) return new("No", $"{Vms(down)} {(down == 1 ? "is" : "are")} down already.", HeadlineTone.Bad);
         var (word, gaps) = Coverage(status, forecast);
-        return new(word, Covered(status, forecast), gaps.Count == 0 ? HeadlineTone.Good : HeadlineTone.Warning) { Gaps = gaps };
+        var sentence = Covered(status, forecast) + Stopped(status);
+        return new(word, sentence, gaps.Count == 0 ? HeadlineTone.Good : HeadlineTone.Warning) { Gaps = gaps };
     }
+
+    private static string Stopped(StatusDto status) =>
+        status.Vms.Where(vm => vm.Condition == GuestCondition.Stopped).Select(vm => vm.Name).ToList() is [_, ..] stopped
+            ? $" {GuestNames.With(stopped, "is", "are")} stopped on purpose."
+            : "";
 
     private static StatusHeadline WithoutQuorum(StatusDto status) =>
         new("Unknown", $"{status.Member} has no quorum. {status.RecoveryAdvice}".TrimEnd(), HeadlineTone.Bad) { Question = null };
@@ -108,9 +112,10 @@ public sealed class StatusHeadline
     {
         var vms = forecast.Hosts.SelectMany(host => host.Vms).ToList();
         if (vms.Max(vm => vm.Seconds) is not { } seconds) return "No running VM is meant to fail over.";
-        var which = vms.Exists(vm => vm.Intended) || status.Members.Any(member => member.Unmanaged is [_, ..])
-            ? "All protected VMs"
-            : "All VMs";
+        var hasOthers = vms.Exists(vm => vm.Intended)
+            || status.Members.Any(member => member.Unmanaged is [_, ..])
+            || status.Vms.Any(vm => vm.Condition == GuestCondition.Stopped);
+        var which = hasOthers ? "All protected VMs" : "All VMs";
         // One time would be wrong where the headline tells kinds of failures apart.
         var hasOneTime = forecast.PastFailovers > 0 && forecast.Hosts.All(host => host.Caveat is null);
         var when = hasOneTime ? $" in {seconds:0.0} s" : "";

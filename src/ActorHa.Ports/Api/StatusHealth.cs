@@ -18,8 +18,7 @@ public static class StatusHealth
         if (status.Maintenance.On) return "maintenance is on";
         if (status.Observing) return "the cluster is in observe mode";
         if (status.Alarms.FirstOrDefault(alarm => AlarmKinds.Named(alarm.Name).FailsStatus()) is { } serious) return serious.Because;
-        if (status.Vms.FirstOrDefault(vm => vm is { Wanted: true, State: VmState.Waiting or VmState.Failed }) is { } down)
-            return $"{down.Name} is not running: {down.Reason}";
+        if (status.Vms.FirstOrDefault(vm => vm.IsDown) is { } down) return $"{down.Name} is not running: {down.Reason}".TrimEnd(':', ' ');
         var hosts = status.Members.Where(m => m.Role == "host").ToList();
         return hosts.Count == 0 ? "there is no host" : hosts.Select(WhyUnhealthy).FirstOrDefault(why => why is not null);
     }

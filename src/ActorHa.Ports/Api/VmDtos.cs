@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using ActorHa.Core;
 
 namespace ActorHa.Ports.Api;
 
@@ -25,6 +26,22 @@ public sealed record VmDto(
     long MemoryMb,
     bool Failover)
 {
+    /// <summary>Whether the guest is down, and whether waiting will help.</summary>
+    public GuestCondition Condition { get; init; }
+
+    /// <summary>Whether it should run, and does not serve its users.</summary>
+    [JsonIgnore]
+    public bool IsDown => Condition is GuestCondition.ComingBack or GuestCondition.NeedsPerson;
+
+    /// <summary>The reason, after whether waiting will help if the guest is down.</summary>
+    [JsonIgnore]
+    public string Outlook => Condition switch
+    {
+        GuestCondition.ComingBack => $"coming back by itself: {Reason}".TrimEnd(':', ' '),
+        GuestCondition.NeedsPerson => $"needs a person: {Reason}".TrimEnd(':', ' '),
+        _ => Reason,
+    };
+
     /// <summary>The VM is active, and its guest is paused. Left out of the JSON if false.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Paused { get; init; }
@@ -52,6 +69,7 @@ public sealed record VmDto(
         { Paused: true } => "paused",
         { State: VmState.Active or VmState.Starting, Move.IsMigrating: true } => "migrating",
         { Guest.Failure: not null } => "unhealthy",
+        { State: VmState.Active, IsDown: true } => "unreachable",
         { State: VmState.Active } => "running",
         { State: VmState.Assigned } and ({ Wanted: false } or { Move: not null }) => "stopping",
         _ => State.ToString().ToLowerInvariant(),
@@ -65,7 +83,7 @@ public sealed record VmDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public MoveDto? Move { get; init; }
 
-    /// <summary>How the VM's guest is, if it runs and has a health block. Left out of the JSON otherwise.</summary>
+    /// <summary>How a running guest is, if it has a health block or has lost its storage. Left out of the JSON otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public GuestDto? Guest { get; init; }
 

@@ -150,7 +150,7 @@ public sealed class SharedAnswerTests
         Run(Mail);
         Silence(Power.Off);
         Pass(TimeSpan.FromSeconds(130));
-        Record(new FenceRequested(new(2), Host, Boot, Self, null));
+        Record(new FenceRequested(new(2), Host, Boot, Self, null) { Silence = TimeSpan.FromSeconds(130) });
         Record(new HostFenced(new(2), Host, Boot, new(Proof.Device, [])), new VmAssigned(Mail, Self, Boot, new(3)));
         Assert.Equal("failover, applejack was proven off", StartReasons.Of(Mail, _readModel.NewestEntries()));
         Record(new VmActive(Mail, new(3), 7));

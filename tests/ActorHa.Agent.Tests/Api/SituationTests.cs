@@ -33,7 +33,7 @@ public sealed class SituationTests
     [Fact]
     public void The_situation_advises_waiting_then_a_confirmation_and_then_a_power_on()
     {
-        Record(new FenceRequested(Request, Host, Boot, Self, null));
+        Record(new FenceRequested(Request, Host, Boot, Self, null) { Silence = TimeSpan.FromSeconds(9) });
         Assert.Equal(("mail is down", null), Lead());
         Assert.Equal(("mail is down", "actorha fence confirm applejack"), Lead(AlarmKind.NotProvenOff));
 

@@ -29,6 +29,7 @@ public sealed class HistoryQueryServiceTests : IDisposable
         1 => new VmFailed(new("mail"), new(index), "killed"),
         2 => new FenceRequested(new(index), Host, new(1), CopyBench.Applejack, null),
         3 => new HostReported(Host, new(1), [new(new("lists"), new(1), 7)]),
+        4 => new HostFenced(new(index), Host, new(1), new(Proof.Device, [])) { Lost = [new("blogs")] },
         _ => new VmWanted(new("tickets"), true, "operator"),
     };
 
@@ -38,13 +39,15 @@ public sealed class HistoryQueryServiceTests : IDisposable
         { "vm mail", [71, 80, 81, 90, 91, 100] },
         { "vm mail, all", [1, 10, 11, 20, 21, 30] },
         { "vm lists", [43, 53, 63, 73, 83, 93] },
-        { "host rainbowdash", [82, 83, 90, 92, 93, 100] },
+        { "host rainbowdash", [84, 90, 92, 93, 94, 100] },
         { "where it failed", [41, 51, 61, 71, 81, 91] },
+        { "the fences of blogs", [44, 54, 64, 74, 84, 94] },
         { "since 95, until 98", [95, 96, 97] },
         { "since 5, until 8", [5, 6, 7] },
         { "behind 88", [89, 90, 91, 92, 93, 94] },
         { "behind 98", [99, 100] },
         { "after 42", [43, 44, 45, 46, 47, 48] },
+        { "before 93", [88, 89, 90, 91, 92] },
         { "nobody", [] },
     };
 
@@ -63,10 +66,12 @@ public sealed class HistoryQueryServiceTests : IDisposable
             "vm lists" => q with { Vm = "lists" },
             "host rainbowdash" => q with { Host = "rainbowdash" },
             "where it failed" => q with { Host = "applejack", Kinds = ["VmFailed"] },
+            "the fences of blogs" => q with { Vm = "blogs", Kinds = ["HostFenced"] },
             "since 95, until 98" => q with { Since = CopyBench.At(95), Until = CopyBench.At(98) },
             "since 5, until 8" => q with { Since = CopyBench.At(5), Until = CopyBench.At(8) },
             "behind 88" => q with { Behind = 88 },
             "behind 98" => q with { Behind = 98 },
+            "before 93" => q with { Before = 93 },
             "after 42" => q with { After = 42 },
             _ => q with { Vm = "nobody" },
         };

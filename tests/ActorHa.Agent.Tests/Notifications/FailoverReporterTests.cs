@@ -10,8 +10,9 @@ public sealed class FailoverReporterTests
     private readonly HashSet<string> _notified = [];
     private JournalStory _story = new();
     private FailoverReporter _reporter;
-    private DownGuest[] _stuck = [];
+    private GuestAnswer[] _stuck = [];
     private bool _isHeard = true;
+    private bool _wasTold;
 
     public FailoverReporterTests() => _reporter = new FailoverReporter(_story.State);
 
@@ -28,7 +29,7 @@ public sealed class FailoverReporterTests
         var item = Assert.Single(Read());
         Assert.Equal($"lists, mail run on rainbowdash again; {cause}", item.Headline);
         Assert.Equal(
-            "lists runs on rainbowdash after 0.5 s; mail runs on rainbowdash after 1.0 s; applejack is silent; applejack is proven off",
+            "lists runs on rainbowdash after 2.5 s; mail runs on rainbowdash after 3.0 s; applejack is silent; applejack is proven off",
             item.Text);
         // Every member derives the same key.
         Assert.Equal(($"recovery/1/{proof}", NotificationNames.Recovery, false), (item.Key, item.Name, item.Lasts));
@@ -74,7 +75,7 @@ public sealed class FailoverReporterTests
         const string reason = "waits for iscsi://ann%hunter2@192.0.2.9/iqn/1";
         _story.IsFenced(Applejack);
         if (isInJournal) _story.Record(Rainbowdash, "", new VmWaiting(Mail, reason));
-        _stuck = [new(Mail, null, reason)];
+        _stuck = [Stuck(Mail, null, reason)];
         Assert.Contains("iscsi://ann%***@", Assert.Single(Read()).Text, StringComparison.Ordinal);
     }
 
@@ -87,7 +88,7 @@ public sealed class FailoverReporterTests
         _story.Starts(Mail, Rainbowdash);
         Assert.Empty(Read());
         _story.Answers(Mail, 12);
-        Assert.Contains("mail answers on rainbowdash after 13.0 s", Assert.Single(Read()).Text, StringComparison.Ordinal);
+        Assert.Contains("mail answers on rainbowdash after 15.0 s", Assert.Single(Read()).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -248,25 +249,31 @@ public sealed class FailoverReporterTests
     public void A_guest_that_needs_a_person_does_not_wait_for_one_that_is_starting_nor_hide_it()
     {
         _story.IsFenced(Applejack);
-        _stuck = [new(Mail, null, "mail waits for memory")];
+        _stuck = [Stuck(Mail, null, "mail waits for memory")];
         Assert.Equal("mail is down; applejack lost power", Assert.Single(Read()).Headline);
         Assert.Equal("lists, mail are down; applejack lost power", Assert.Single(Read(minutes: 2)).Headline);
     }
 
-    [Fact]
-    public void A_failed_guest_that_is_not_restarted_is_reported_but_not_again_by_the_next_agent()
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void A_failed_guest_that_is_not_restarted_is_reported_by_the_next_agent_only_if_nobody_was_told(bool wasTold, int reports)
     {
         _story.IsProbed(Mail);
         _story.Record(Applejack, "", new GuestFailed(Mail, _story.State.Vm(Mail).Epoch, FailureCause.Crash, "panic"));
-        _stuck = [new(Mail, null, "it is not restarted")];
+        _stuck = [Stuck(Mail, null, "it is not restarted")];
         Assert.Equal("mail does not answer; its guest had failed", Assert.Single(Read()).Headline);
-        _reporter = new FailoverReporter(_story.State);
-        Assert.Empty(Read(minutes: 10));
+        (_reporter, _wasTold) = (new FailoverReporter(_story.State), wasTold);
+        Assert.Equal(reports, Read(minutes: 10).Count);
     }
 
-    private OutageView Seen => new(_stuck, _ => _isHeard, _notified.Contains);
+    private static GuestAnswer Stuck(VmName vm, MemberName? lostHost, string why) =>
+        new(vm, GuestCondition.NeedsPerson, why) { LostHost = lostHost };
 
-    private void LoseApplejack() => (_stuck, _isHeard) = ([new(Lists, Applejack, "no proof"), new(Mail, Applejack, "no proof")], false);
+    private OutageView Seen => new(_stuck, _ => _isHeard, _notified.Contains) { WasToldOf = _ => _wasTold };
+
+    private void LoseApplejack() =>
+        (_stuck, _isHeard) = ([Stuck(Lists, Applejack, "no proof"), Stuck(Mail, Applejack, "no proof")], false);
 
     private IReadOnlyList<NotificationItem> Read(int minutes = 0)
     {

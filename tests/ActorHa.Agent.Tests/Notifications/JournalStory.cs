@@ -59,7 +59,8 @@ internal sealed class JournalStory
     {
         var (request, life) = (State.LastEpoch.Next(), State.Host(host).Joined);
         Event[] switching = wasOff ? [new FenceSwitching(request, host, Rainbowdash, Run)] : [];
-        Record(Rainbowdash, $"{host} is silent", [new FenceRequested(request, host, life, Rainbowdash, orderedBy), .. switching]);
+        var requested = new FenceRequested(request, host, life, Rainbowdash, orderedBy) { Silence = TimeSpan.FromSeconds(2) };
+        Record(Rainbowdash, $"{host} is silent", [requested, .. switching]);
         Record(Rainbowdash, $"{host} is proven off", new HostFenced(request, host, life, new Proof(Proof.Device, [])));
     }
 

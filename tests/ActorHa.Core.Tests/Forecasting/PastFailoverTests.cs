@@ -31,7 +31,7 @@ public sealed class PastFailoverTests
     }
 
     [Fact]
-    public void Vms_that_an_operator_starts_meanwhile_or_the_returned_host_takes_are_no_part_of_it()
+    public void A_vm_that_comes_back_with_its_own_host_is_part_of_it_and_one_that_an_operator_starts_is_not()
     {
         var failover = Read(
             (0, [Asks(A, B)]),
@@ -39,8 +39,27 @@ public sealed class PastFailoverTests
             (5, [new VmWanted(Lists, true, "operator"), new VmAssigned(Lists, B, I(1), E(6))]),
             (60, [Admits(A, life: 2)]),
             (61, [new VmAssigned(Tickets, A, I(2), E(7)), new VmActive(Tickets, E(7), 1)]))!;
-        Assert.Equal([new(Tickets, Reason: "no room")], failover.Vms.ToArray());
-        Assert.Equal((Timers.SuspectAfter - Timers.Challenge, null), (failover.Noticed, failover.Took));
+        Assert.Equal(Timers.SuspectAfter - Timers.Challenge, failover.Noticed);
+        Assert.Equal([new(Tickets, A, Running: failover.Noticed + Sec(61))], failover.Vms.ToArray());
+        Assert.False(failover.IsExact);
+    }
+
+    [Fact]
+    public void The_times_count_from_the_recorded_silence()
+    {
+        var failover = Read((0, [Asks(A, B) with { Silence = Sec(24) }]), (1, [Fenced(A)]))!;
+        Assert.Equal((Sec(25), true), (failover.Fenced, failover.IsExact));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void After_a_dispute_they_count_from_the_second_silence(bool isChallenged)
+    {
+        Event again = isChallenged ? new FenceChallenged(E(5), A) { Silence = Sec(3) } : Switches(A, B) with { Silence = Sec(3) };
+        var request = Asks(A, B) with { Silence = Sec(9) };
+        var failover = Read((0, [request]), (1, [new FenceDisputed(E(5), A)]), (40, [again]), (41, [Fenced(A)]));
+        Assert.Equal(Sec(4), failover!.Fenced);
     }
 
     [Fact]
@@ -51,6 +70,6 @@ public sealed class PastFailoverTests
     {
         var blank = new JournalEntry(1, 0, "", B, DateTimeOffset.UnixEpoch, "", "", [], "", "", []);
         var entries = past.Select((e, i) => blank with { Index = i, When = blank.When + Sec(e.Seconds), Events = [.. e.Events] }).ToList();
-        return PastFailover.Read(entries[1], entries, Timers);
+        return PastFailover.Read(entries.First(entry => entry.Events.Any(e => e is HostFenced)), entries, Timers);
     }
 }

@@ -174,7 +174,7 @@ public sealed class GuestHealthTests
         _monitor.Hear(Mail, c.View.Vms[Mail].Pid, sign, "", c.View.Now);
         _disks = new(ProbeOutcome.Fails, "I/O error");
         Run(c, 60, _ => ProbeAnswer.Ok);
-        Assert.Equal(fails, c.Settle().Any(e => e is GuestFailed { Cause: FailureCause.Storage }));
+        Assert.Equal(fails, c.Settle().Any(e => e is GuestFailed { Cause: FailureCause.Storage } failed && failed.Vm == Mail));
     }
 
     [Fact]
@@ -240,10 +240,11 @@ public sealed class GuestHealthTests
     }
 
     [Fact]
-    public void Without_a_health_block_the_monitor_never_wakes()
+    public void Without_a_health_block_only_the_disks_are_read_and_nothing_is_said()
     {
-        Assert.Empty(Run(TheSite().As(A), 60, _ => ProbeAnswer.Ok));
-        Assert.Null(_monitor.NextStep);
+        var effects = Run(TheSite().As(A), 60, _ => ProbeAnswer.Ok);
+        Assert.NotEmpty(effects);
+        Assert.All(effects, effect => Assert.True(effect is RunProbe { Probe: null }));
     }
 
     private static Action<Site.Builder> Monitored(HealthConfig health, params VmName[] vms) =>

@@ -9,6 +9,7 @@ public sealed class JournalLeaves
     private static ImmutableDictionary<string, Event> Samples => new Event[]
     {
         Configures(number: 2), new MaintenanceBegan("operator", Sec(60)), new MaintenanceEnded("time"),
+        new ConfigurationChanged(Mail, ["vms.mail.priority: 1 → 2"]),
         Joins(A, 2), Admits(A), new AgentStarted(W, RunOf(W, 2), "1.2"), new AgentStopAnnounced(A, Sec(30)), new HostLeaving(A, I(1)), new HostReleased(A, "operator"),
         new StandbyBegan(A, "operator"), new StandbyEnded(A, "operator"), new StandbyModeSet(A, true),
         Asks(A, B), Switches(A, B), new FenceEnded(E(5), A, 20, true, "answered"), new FenceLevelFailed(E(5), A, 0, "no answer"), new FenceWithdrawn(E(5), A, A), new FenceDisputed(E(5), A), new FenceChallenged(E(5), A), Fenced(A),

@@ -14,8 +14,35 @@ public sealed class DownGuestsTests
     public void A_fence_without_a_proof_needs_a_person_once_a_slow_device_would_have_answered(int seconds, bool isDown) =>
         Assert.Equal(isDown, Down(Unproven(seconds)).Contains(Mail));
 
+    [Theory]
+    [InlineData(2, GuestCondition.Runs)]
+    [InlineData(4, GuestCondition.ComingBack)]
+    public void The_guests_of_a_host_that_is_silent_for_some_seconds_may_be_down(int seconds, GuestCondition condition)
+    {
+        var answer = Answer(Case.TheSite().As(B).Sees(A, Verdict.Looking, heardAgo: seconds), Mail);
+        Assert.Equal((condition, answer.IsDown), (answer.Condition, answer.IsUncertain));
+    }
+
     [Fact]
-    public void A_member_without_a_quorum_names_no_guest() => Assert.Empty(Down(Unproven(600).Sees(v => v with { Quorate = false })));
+    public void A_guest_without_failover_is_down_with_its_host() =>
+        Assert.Equal(A, Answer(Case.TheSite().As(B).Sees(A, Verdict.PoweredOff), MonitorVm).LostHost);
+
+    [Fact]
+    public void A_guest_that_an_operator_has_stopped_is_not_down() =>
+        Assert.Equal(GuestCondition.Stopped, Answer(Unproven(600).And(new VmWanted(Mail, false, "ann")), Mail).Condition);
+
+    [Theory]
+    [InlineData(Verdict.PoweredOff, 5, GuestCondition.ComingBack)]
+    [InlineData(Verdict.PoweredOff, 11, GuestCondition.NeedsPerson)]
+    [InlineData(Verdict.Silent, 100, GuestCondition.ComingBack)]
+    [InlineData(Verdict.Silent, 121, GuestCondition.NeedsPerson)]
+    public void Without_a_majority_a_guest_needs_a_person_sooner_if_it_is_certain_to_be_down(
+        Verdict verdict, int seconds, GuestCondition condition)
+    {
+        var c = Case.TheSite().As(B).Sees(A, verdict, heardAgo: seconds);
+        c = c.Sees(v => v with { Quorate = false, NotQuorateSince = v.Now - TimeSpan.FromSeconds(seconds) });
+        Assert.Equal((condition, verdict == Verdict.Silent), (Answer(c, Mail).Condition, Answer(c, Mail).IsUncertain));
+    }
 
     [Theory]
     [InlineData(5, false)]
@@ -42,5 +69,10 @@ public sealed class DownGuestsTests
     private static Case Unproven(int seconds) =>
         Case.TheSite().As(B).AndMine(Asks(A, B), Switches(A, B)).Later(seconds).Sees(A, Verdict.Silent, heardAgo: seconds + 10);
 
-    private static List<VmName> Down(Case c) => [.. DownGuests.NeedingAPerson(c.State, c.View).Select(guest => guest.Vm)];
+    private static List<VmName> Down(Case c) => [.. Answers(c).Where(guest => guest.NeedsPerson).Select(guest => guest.Vm)];
+
+    private static GuestAnswer Answer(Case c, VmName vm) => Answers(c).Single(guest => guest.Vm == vm);
+
+    private static IEnumerable<GuestAnswer> Answers(Case c) =>
+        GuestAnswers.Of(c.State, c.View, ClusterDecider.Decide(c.State, c.View).Refusals);
 }

@@ -21,17 +21,22 @@ internal sealed record HeadlineState(string Name, Action<SimulatedOutage> Play, 
         {
             Folded = ["not-proven-off"],
         },
+        new("a few seconds of silence", HangBriefly, "mail may be down", ["applejack has stopped responding", "Please wait"], null),
+        new("a guest that is stopped", site => Order(site, new WantVm(new("mail"), false, "root")), "Yes", ["mail is stopped"], null),
+        new("lost storage", LoseStorage, "mail is down", ["mail cannot use its disks on applejack"], null) { Sent = ["storage-lost"] },
         new("a pulled cord", PullCord, "mail is down", ["waiting will not help"], "actorha fence confirm applejack")
         {
             Device = DeviceKind.Bmc,
             Folded = ["not-proven-off", "not-protected"],
             Sent = ["vm-down"],
         },
-        new("the wait after a boot", FailPower, "2 VMs are down", ["rainbowdash has just booted", "for applejack", "Please wait"], null)
+        new("the wait after a boot", FailPower, "blogs, mail are down",
+            ["rainbowdash has just booted", "for applejack", "Please wait"], null)
         {
             Folded = ["vm-waits"],
         },
-        new("the wait after a boot, on the witness", FailPower, "2 VMs are down", ["rainbowdash has just booted", "Please wait"], null)
+        new("the wait after a boot, on the witness", FailPower, "blogs, mail are down",
+            ["rainbowdash has just booted", "Please wait"], null)
         {
             SeenBy = Witness,
             Folded = ["vm-waits"],
@@ -126,6 +131,18 @@ internal sealed record HeadlineState(string Name, Action<SimulatedOutage> Play, 
         site.World.Chassis.ShowsOffAfter = TimeSpan.FromSeconds(8);
         site[First].Freeze(kernelLives: false);
         site.Run(15);
+    }
+
+    private static void HangBriefly(SimulatedOutage site)
+    {
+        site[First].Freeze(kernelLives: false);
+        site.Run(5);
+    }
+
+    private static void LoseStorage(SimulatedOutage site)
+    {
+        site.World.Guests.DiskErrors.Add(new(First));
+        site.Run(40);
     }
 
     private static void PullCord(SimulatedOutage site)

@@ -30,7 +30,7 @@ public sealed class HeadlineTests(ITestOutputHelper output)
         Assert.StartsWith(state.Headline, headline.Word);
         Assert.All(state.Why, words => Assert.Contains(words, headline.Sentence, StringComparison.OrdinalIgnoreCase));
         Assert.Equal(state.Command, headline.Command);
-        Assert.Equal(name == "healthy" ? ExitCodes.Ok : ExitCodes.NeedsAttention, code);
+        Assert.Equal(state.Headline == "Yes" ? ExitCodes.Ok : ExitCodes.NeedsAttention, code);
         AssertStatus(state, headline, status);
         await AssertDashboardAsync(state, picture);
         await AssertFoldedAlarmsAsync(state, site.Views);
@@ -150,6 +150,26 @@ public sealed class HeadlineTests(ITestOutputHelper output)
             await Expect(page.Locator("#answer strong")).ToHaveTextAsync($"{state.Headline}.");
             await browser.CheckAsync(page, name.Replace(' ', '-'));
         }
+    }
+
+    [NeedsFact("chromium")]
+    public async Task A_phones_first_screen_names_the_guests_that_are_down_also_one_without_failover()
+    {
+        using var site = HeadlineState.Named("healthy").Begin();
+        var before = site.World.Journal.State.Config;
+        var tied = before.Vms[new("mail")] with { Failover = false };
+        var vms = Enumerable.Range(10, 30).Aggregate(before.Vms, (all, i) => all.Add(new($"accounting-{i}"), tied with { MemoryMb = 1 }));
+        site.World[SimulatedOutage.First].Command(new ApplyConfig("text", "more", before with { Vms = vms }, null, "ann"));
+        site.Run(30);
+        site[SimulatedOutage.First].Supply.SetCord(isIn: false);
+        site.Run(15);
+
+        await using var server = await TestServer.StartAsync();
+        server.Shown = site.Views.Picture();
+        await using var browser = await Browser.StartAsync(TestServer.Password);
+        var page = await browser.OpenAsync(server.Url, Browser.Phone);
+        await Expect(page.Locator("#answer strong")).ToHaveTextAsync("accounting-10, accounting-11, accounting-12 and 27 more are down.");
+        await Expect(page.Locator("#answer strong")).ToBeInViewportAsync(new() { Ratio = 1 });
     }
 
     private static void AssertStatus(HeadlineState state, StatusHeadline headline, string status)

@@ -14,17 +14,24 @@ internal sealed class SimulatedOutage : IDisposable
 
     /// <param name="seenBy">The member whose views are kept.</param>
     /// <param name="device">The fence device.</param>
-    public SimulatedOutage(string seenBy, DeviceKind device)
+    /// <param name="isReplicated">Whether mail is on a local ZFS pool.</param>
+    public SimulatedOutage(string seenBy, DeviceKind device, bool isReplicated = false)
     {
         _seenBy = seenBy;
         World.UseDevices([device]);
         World.Corosync.IsUsed = World.Corosync.HasQDevice = World.HostsSign = true;
+        World.Storage.HasDrivers = World.Operations = isReplicated;
+        if (isReplicated) World.Storage.Zfs.Replicate(new("mail"));
         var config = Site.Config(site =>
         {
             var hosts = SiteSize.Two.Hosts;
             (site.HasFileDefaults, site.Devices) = (true, [device]);
             site.Vms.Clear();
-            site.Vms[new("mail")] = Site.Builder.Vm(50, 64, [hosts[0], hosts[1]]) with { Driver = "proxmox" };
+            site.Vms[new("mail")] = Site.Builder.Vm(50, 64, [hosts[0], hosts[1]]) with
+            {
+                Driver = "proxmox",
+                MaxDataLoss = isReplicated ? TimeSpan.FromMinutes(10) : null,
+            };
             site.Vms[new("blogs")] = Site.Builder.Vm(50, 64, [hosts[1], hosts[0]]) with { Driver = "proxmox" };
         });
         World.Boot(config with { Notify = config.Notify.Add("ops", new("command", ImmutableSortedDictionary<string, string>.Empty)) });

@@ -119,8 +119,11 @@ internal sealed class Caretaker(WorldModel world, Plan plan, HealedSite site)
                 site.Admin.Command(new MoveVm(vm, null, Operator));
             if (Says($"then actorha vm start {vm})") || HasAlarm("vm-outside", vm)) site.Admin.Command(new WantVm(vm, true, Operator));
             if (Says($"and then actorha vm start {vm} --use-copy-on HOST")) ChooseTheNewestDisks(vm);
+            // A host that has power is taken to be booting for ten minutes, in which no loss is offered. This person knows better.
+            var awaitsLostHost = site.Lost.Any(host => Says($"{vm} waits for {host.Name}, which alone has its newest data"));
             // With both hosts back, DRBD brings the copies together.
-            if (site.Lost.Length > 0 && Says($"actorha vm start {vm} --use-copy-on") && site.HasUsableCopy(site.Core, vm))
+            var isLossOffered = site.Lost.Length > 0 && Says($"actorha vm start {vm} --use-copy-on");
+            if ((isLossOffered || awaitsLostHost) && site.HasUsableCopy(site.Core, vm))
                 site.Admin.Command(new UseCopy(vm, site.Core.Name, Operator));
             if (s.Vm(vm) is { IsReplicaUnknown: true } unknown && Says($"actorha vm start {vm} --use-copy-on"))
                 site.Admin.Command(new UseCopy(vm, unknown.Replication?.Source ?? site.Core.Name, Operator));

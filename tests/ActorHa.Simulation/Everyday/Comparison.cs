@@ -72,6 +72,13 @@ public sealed record Comparison(EverydaySite Site, EverydayEvent Event, Outcome 
         return new(site, happening, outcome, new EverydayRun(site).PlayPlain(happening, outcome.Seconds)) { Story = run.Story };
     }
 
+    /// <summary>Plays the event on a site that is set up already, and then without ActorHa.</summary>
+    internal static Comparison Of(EverydaySite site, EverydayEvent happening, World.WorldModel world, Watching.SiteWatch watch)
+    {
+        var outcome = new EverydayRun(site, world).PlayProtected(happening, watch);
+        return new(site, happening, outcome, new EverydayRun(site).PlayPlain(happening, outcome.Seconds));
+    }
+
     private static bool IsSooner(GuestOutcome with, GuestOutcome without) => with.Down < without.Down - 10;
 
     private IEnumerable<Harm> Harms()

@@ -81,20 +81,20 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
             foreach (var seconds in Lengths(5, 1, 120))
                 yield return new($"an agent is down for {(seconds < 10 ? "up to 5 s" : "2 min")}",
                     $"the agent of {NameOf(member)} crashes and is back after {seconds} s",
-                    controls => CrashAgent(controls, member, seconds))
+                    controls => controls.CrashAgent(member, seconds))
                 {
                     MayPay = member != Witness && seconds > WatchdogTimeout ? Prices.Reset : Prices.None,
                 };
             foreach (var seconds in Lengths(25, 5, 180))
                 yield return new($"the switch restarts for {(seconds < 60 ? "up to 55 s" : "3.5 min")}",
                     $"the switch restarts for {seconds} s, and the port of {NameOf(member)} takes 30 s more",
-                    controls => Array.ForEach(Members, port => controls.DropLink(port, port == member ? seconds + 30 : seconds)))
+                    controls => controls.RestartSwitch(member, seconds))
                 {
                     MayPay = !site.HasSecondLink && seconds > SurvivesWithoutMajority ? Prices.Reset : Prices.None,
                 };
             foreach (var seconds in Lengths(30, 300))
                 yield return member == Witness
-                    ? new("the witness restarts", $"the witness restarts for {seconds} s", controls => Reboot(controls, member, seconds))
+                    ? new("the witness restarts", $"the witness restarts for {seconds} s", controls => controls.Reboot(member, seconds))
                     : new("a fence device restarts", $"the fence device of {NameOf(member)} restarts for {seconds} s",
                         controls => controls.For(seconds, isDead => controls.Machine(member).BmcIsDead = isDead));
         }
@@ -134,11 +134,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
             < 30 => "11 to 29 s",
             _ => "30 s or 5 min",
         };
-        return new($"a member stalls for {length}", $"{NameOf(member)} stalls for {seconds} s", controls =>
-        {
-            controls.Machine(member).Freeze();
-            controls.After(seconds, controls.Machine(member).Thaw);
-        })
+        return new($"a member stalls for {length}", $"{NameOf(member)} stalls for {seconds} s", controls => controls.Stall(member, seconds))
         {
             MayPay = member != Witness && seconds >= site.SuspectAfter ? Prices.Fence | Prices.Reset : Prices.None,
         };
@@ -205,11 +201,11 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
         foreach (var seconds in lengths)
         {
             var fails = $"the power fails for {seconds} s";
-            yield return new(Together, fails, controls => FailPower(controls, _ => seconds));
+            yield return new(Together, fails, controls => controls.FailPower(_ => seconds));
             foreach (var order in orders)
                 foreach (var gap in (int[])[40, 300])
                     yield return new(Apart, $"{fails}, and returns {gap} s apart to {string.Join(", ", order.Select(NameOf))}",
-                        controls => FailPower(controls, member => seconds + (gap * Array.IndexOf(order, member))))
+                        controls => controls.FailPower(member => seconds + (gap * Array.IndexOf(order, member))))
                     {
                         MayPay = OfALateMember,
                     };
@@ -218,7 +214,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
                     yield return new(Apart, $"{fails}, and {NameOf(host)} boots {slower} s longer", controls =>
                     {
                         controls.Machine(host).BootTime = TimeSpan.FromSeconds(HostBoot + slower);
-                        FailPower(controls, _ => seconds);
+                        controls.FailPower(_ => seconds);
                     })
                     {
                         MayPay = OfALateMember,
@@ -226,7 +222,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
             if (!site.HasSharedStorage) continue;
             yield return new(Apart, $"{fails}, and the storage is ready 600 s later", controls =>
             {
-                FailPower(controls, _ => seconds);
+                controls.FailPower(_ => seconds);
                 foreach (var host in Hosts) controls.For(seconds + 600, isMissing => controls.Machine(host).StorageMissing = isMissing);
             });
         }
@@ -255,7 +251,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
         foreach (var seconds in (int[])[HostBoot, 600])
         {
             yield return new("a host reboots cleanly", $"{NameOf(host)} reboots cleanly for {seconds} s",
-                controls => Reboot(controls, host, seconds));
+                controls => controls.Reboot(host, seconds));
             yield return new("a host is away for repair", $"{NameOf(host)} is away for repair for {2 * seconds} s",
                 controls => controls.TakeAway(host, 2 * seconds));
         }
@@ -285,7 +281,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
                     controls =>
                     {
                         controls.Machine(host).BootTime = TimeSpan.FromSeconds(40);
-                        PullCord(controls, host, seconds);
+                        controls.PullCord(host, seconds);
                     });
         }
 
@@ -301,7 +297,7 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
         yield return withoutVote with { MayPay = Prices.Fence | Prices.StaysOff, HasSecondFault = true };
 
         EverydayEvent WithoutSupply(string group, string what, int seconds) =>
-            Failure(group, $"{what} for {seconds} s", controls => PullCord(controls, host, seconds)) with
+            Failure(group, $"{what} for {seconds} s", controls => controls.PullCord(host, seconds)) with
             {
                 MayPay = seconds > LosesNothingWithin ? Prices.Fence | Prices.Loss : Prices.Fence,
             };
@@ -328,13 +324,13 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
     private static IEnumerable<EverydayEvent> SharedDips(int host)
     {
         yield return WithHost("the switch", controls => Array.ForEach(Members, port => controls.DropLink(port, seconds: 50)));
-        yield return WithHost("the witness", controls => PullCord(controls, Witness, seconds: 1));
+        yield return WithHost("the witness", controls => controls.PullCord(Witness, seconds: 1));
 
         EverydayEvent WithHost(string other, Action<SiteControls> dip) =>
             new($"{other} and one host share a dip", $"{other} and {NameOf(host)} lose their power for 1 s", controls =>
             {
                 dip(controls);
-                PullCord(controls, host, seconds: 1);
+                controls.PullCord(host, seconds: 1);
             })
             {
                 MayPay = Prices.Fence | Prices.Reset | Prices.Majority,
@@ -342,32 +338,12 @@ public sealed record EverydayEvent(string Group, string Name, Action<SiteControl
             };
     }
 
-    private static void CrashAgent(SiteControls controls, int member, int seconds)
-    {
-        controls.World.Members[member].KillAgent();
-        controls.After(seconds, controls.World.Members[member].StartAgent);
-    }
-
-    private static void Reboot(SiteControls controls, int member, int seconds)
-    {
-        controls.Machine(member).BootTime = TimeSpan.FromSeconds(seconds);
-        controls.ShutDown(member, controls.Machine(member).PowerOn, isReboot: true);
-    }
-
-    private static void PullCord(SiteControls controls, int host, int seconds) =>
-        controls.For(seconds, isOut => controls.Machine(host).Supply.SetCord(!isOut));
-
     private static void ShutDownInTurn(SiteControls controls, int first)
     {
         // The first host is off before its guests have started on the second, so it cannot vote for those starts.
         controls.ShutDown(first, () => { }, offWithin: 0.002);
         controls.After(120, () => controls.ShutDown(1 - first, () => { }));
         controls.After(215, () => controls.ShutDown(Witness, () => { }));
-        controls.After(220, () => FailPower(controls, _ => 30));
-    }
-
-    private static void FailPower(SiteControls controls, Func<int, int> secondsOf)
-    {
-        foreach (var member in Members) controls.For(secondsOf(member), isOut => controls.Machine(member).Supply.SetMains(!isOut));
+        controls.After(220, () => controls.FailPower(_ => 30));
     }
 }

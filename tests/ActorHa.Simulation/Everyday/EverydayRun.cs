@@ -1,4 +1,5 @@
 using ActorHa.Core;
+using ActorHa.Simulation.Watching;
 using ActorHa.World;
 
 namespace ActorHa.Simulation.Everyday;
@@ -14,12 +15,14 @@ internal sealed class EverydayRun
     /// <summary>Whatever is still down so many seconds after the event's last step needs a person.</summary>
     private const double GivesUpAfter = 1200;
 
-    private readonly WorldModel _world = new(seed: 1, Cadence.Agent);
+    private readonly WorldModel _world;
     private readonly Outcome _outcome = new();
     private readonly EverydaySite _site;
     private readonly SiteControls _controls;
     private readonly AdviceCheck _advice;
+    private readonly HostSilence[] _silences;
     private MessageCheck? _messages;
+    private int _storyBegins;
 
     /// <summary>Every process that each guest has had.</summary>
     private readonly Dictionary<VmName, HashSet<SimGuest>> _processes =
@@ -28,14 +31,17 @@ internal sealed class EverydayRun
     /// <summary>The seconds for which each guest must still run until it has booted. A live migration does not change them.</summary>
     private readonly Dictionary<VmName, double> _bootLeft = EverydaySite.Guests.ToDictionary(guest => guest.Name, _ => 0.0);
 
-    public EverydayRun(EverydaySite site)
+    /// <param name="site">The site.</param>
+    /// <param name="world">A world in which it is set up already; null = a new one.</param>
+    public EverydayRun(EverydaySite site, WorldModel? world = null)
     {
-        _site = site;
+        (_site, _world) = (site, world ?? new(seed: 1, Cadence.Agent));
+        _silences = [.. _world.Hosts.Select(host => new HostSilence(host, site.SuspectAfter))];
         _controls = new(_world, site);
         _advice = new(_world, Reaches);
     }
 
-    public IReadOnlyList<string> Story => _world.Story;
+    public IReadOnlyList<string> Story => _world.Story[_storyBegins..];
 
     private bool IsQuiet =>
         _outcome.Guests.All(guest => !guest.NeedsPerson)
@@ -43,12 +49,14 @@ internal sealed class EverydayRun
         && _world.Members.All(member => member.Mind is not null || member is { IsHost: false, Machine.Powered: false })
         && _world.Hosts.All(host => !_world.Journal.State.Host(host.Name).IsClosed);
 
-    public Outcome PlayProtected(EverydayEvent happening)
+    /// <param name="happening">The event.</param>
+    /// <param name="watch">That of a site which is set up already; null = this sets it up.</param>
+    public Outcome PlayProtected(EverydayEvent happening, SiteWatch? watch = null)
     {
         try
         {
-            _site.Protect(_world);
-            _messages = new(_world, _controls, _outcome, Reaches, HasMajority) { Damage = happening.Damage };
+            if (watch is null) _site.Protect(_world);
+            _messages = new(_world, watch ?? SiteWatch.Follow(_world, _site), _outcome, HasMajority) { Damage = happening.Damage };
             Begin(happening);
             while (_controls.PendingSteps > 0) Advance();
             for (double waited = 0, quiet = 0; waited < GivesUpAfter && quiet < QuietFor; waited += Step)
@@ -100,15 +108,13 @@ internal sealed class EverydayRun
         return Finish();
     }
 
-    private static bool IsUp(SimMember member) => member.Machine is { Runs: true, Booted: true };
-
     private void StartGuestsAtHome()
     {
         foreach (var guest in EverydaySite.Guests)
         {
             var host = _world.Hosts[guest.Home];
-            var lacksVotes = _world.Corosync.IsQDeviceDead && !_world.Hosts.All(IsUp);
-            var canStart = IsUp(host) && !lacksVotes && host.Machine is { StorageMissing: false, StorageStalls: false };
+            var lacksVotes = _world.Corosync.IsQDeviceDead && !_world.Hosts.All(each => each.IsUp);
+            var canStart = host.IsUp && !lacksVotes && host.Machine is { StorageMissing: false, StorageStalls: false };
             if (canStart && host.Hypervisor.ProcessOf(guest.Name) is null) host.Machine.SpawnByRight(guest.Name);
         }
     }
@@ -123,7 +129,7 @@ internal sealed class EverydayRun
         }
         foreach (var member in _world.Members)
             member.Machine.BootTime = TimeSpan.FromSeconds(member.IsHost ? SiteControls.HostBoot : SiteControls.WitnessBoot);
-        _world.Story.Clear();
+        _storyBegins = _world.Story.Count;
         _world.Say("event", happening.Name);
         happening.Play(_controls);
     }
@@ -138,6 +144,9 @@ internal sealed class EverydayRun
             NoteCall(guest, outcome);
         }
         foreach (var host in _world.Hosts) Watch(host, _outcome.Hosts[host.Number]);
+        var lacksAPart = _world.Corosync.IsQDeviceDead
+            || _world.Hosts.Any(host => host.Machine.BmcIsDead || (host.IsUp && (host.Mind is null || host.Machine.StorageStalls)));
+        if (lacksAPart) _outcome.WithoutAPart += Step;
         _outcome.WrongAdvice ??= _advice.OfRecovery();
         _messages?.Advance(Step);
     }
@@ -167,13 +176,15 @@ internal sealed class EverydayRun
 
     private void NoteCall(EverydayGuest guest, GuestOutcome outcome)
     {
-        if (outcome.CalledAt is null && _world.Members.Any(member => Calls(member, guest)))
+        if (outcome is { CalledAt: null, NeedsPerson: true } && _world.Members.Any(member => Calls(member, guest)))
             (outcome.CalledAt, outcome.CalledAfter) = (_outcome.Seconds, outcome.Down);
     }
 
     private void Watch(SimMember host, HostOutcome outcome)
     {
         if (host.Machine.Booted && !HasMajority(host)) outcome.WithoutMajority += Step;
+        var isHeard = _world.Members.Any(other => other != host && Reaches(host, other)) && (host.Mind is not null || host.EtcdUp);
+        _silences[host.Number].Note(isHeard, _controls.HasLink(host), Step, outcome);
     }
 
     private bool HasMajority(SimMember member) =>
@@ -181,7 +192,7 @@ internal sealed class EverydayRun
 
     private bool Reaches(SimMember host, SimMember other)
     {
-        if (!IsUp(host) || !IsUp(other)) return false;
+        if (!host.IsUp || !other.IsUp) return false;
         var hasDirectCable = _controls.HasDirectCable && other.IsHost;
         return hasDirectCable || (_controls.HasLink(host) && _controls.HasLink(other));
     }
@@ -191,19 +202,20 @@ internal sealed class EverydayRun
 
     private bool Serves(SimMember host, EverydayGuest guest)
     {
-        if (!IsUp(host) || !_controls.HasLink(host) || host.Machine.StorageStalls) return false;
+        if (!host.IsUp || !_controls.HasLink(host) || host.Machine.StorageStalls) return false;
         return _world.Storage.Replicas.Find(replica => replica.Name == guest.Name.Value)?.TakesWritesOn(host) != false;
     }
 
     private bool Calls(SimMember member, EverydayGuest guest)
     {
-        if (!IsUp(member) || !_controls.HasLink(member) || member.Mind is not { } agent) return false;
-        return DownGuests.NeedingAPerson(agent.State, agent.View, agent.Refusals).Any(down => down.Vm == guest.Name);
+        if (!member.IsUp || !_controls.HasLink(member) || member.Mind is not { } agent) return false;
+        return GuestAnswers.Of(agent.State, agent.View, agent.Refusals).Any(answer => answer.Vm == guest.Name && answer.NeedsPerson);
     }
 
     private Outcome Finish()
     {
         _messages?.Finish();
+        (_outcome.EndsWithoutQDevice, _outcome.EndsWithoutMajority) = (_world.Corosync.IsQDeviceDead, !_world.Hosts.Any(HasMajority));
         foreach (var (guest, outcome) in EverydaySite.Guests.Zip(_outcome.Guests))
         {
             // A run does not wait for a guest's boot.
@@ -225,7 +237,7 @@ internal sealed class EverydayRun
 
     private bool IsUnreplicated(EverydayGuest guest)
     {
-        if (SimReplication.Of(_world, guest.Name) is not { } replication || !_world.Hosts.All(IsUp)) return false;
+        if (SimReplication.Of(_world, guest.Name) is not { } replication || !_world.Hosts.All(each => each.IsUp)) return false;
         return replication.Jobs.Exists(job => !job.IsEnabled || replication.PoolOf(job.Target).Disks.Contains(null));
     }
 

@@ -14,6 +14,15 @@ public sealed class Outcome
     /// <summary>How long the site was watched.</summary>
     public double Seconds { get; set; }
 
+    /// <summary>The time in which the QDevice, a fence device, or a running host's agent or storage did not work.</summary>
+    public double WithoutAPart { get; set; }
+
+    /// <summary>The QDevice is dead in the end.</summary>
+    public bool EndsWithoutQDevice { get; set; }
+
+    /// <summary>No host reaches a majority of the voters in the end.</summary>
+    public bool EndsWithoutMajority { get; set; }
+
     /// <summary>The guarantee that was broken; null = none.</summary>
     public string? Breach { get; set; }
 
@@ -72,6 +81,12 @@ public sealed record HostOutcome(string Name)
 
     /// <summary>How often its watchdog has reset it.</summary>
     public int Resets { get; set; }
+
+    /// <summary>How often it has lost its power, or was silent or isolated for as long as the price "fence" says.</summary>
+    public int Silences { get; set; }
+
+    /// <summary>How often it has booted.</summary>
+    public int Boots { get; set; }
 
     /// <summary>The time that it needs to boot.</summary>
     public double Boot { get; set; }

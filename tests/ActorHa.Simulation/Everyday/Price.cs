@@ -29,6 +29,9 @@ public enum Prices
 
     /// <summary>A host is not back within the time for which its replicated guests wait.</summary>
     Loss = 64,
+
+    /// <summary>Several events overlap. See <see cref="SeveralEvents"/>.</summary>
+    Several = 128,
 }
 
 /// <summary>
@@ -88,8 +91,12 @@ public sealed record Price(string Name, string Reason, Func<Comparison, Harm, bo
             (c, harm) => MayPay(c, Prices.BootWait) && IsOfTheBootWait(c, harm)),
     ];
 
+    private static readonly Price OfSeveralEvents =
+        new("several", "The sum of the others.", (c, harm) => MayPay(c, Prices.Several) && SeveralEvents.Cover(c, harm));
+
     /// <summary>The first that explains a worse result; null = none.</summary>
-    public static Price? For(Comparison comparison, Harm harm) => All.FirstOrDefault(price => price.Covers(comparison, harm));
+    public static Price? For(Comparison comparison, Harm harm) =>
+        All.Append(OfSeveralEvents).FirstOrDefault(price => price.Covers(comparison, harm));
 
     private static bool MayPay(Comparison c, Prices price) => c.Event.MayPay.HasFlag(price);
 

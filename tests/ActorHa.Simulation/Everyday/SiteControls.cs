@@ -73,8 +73,9 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
 
         void Start()
         {
-            _withoutEtcd.Remove(world.Members[member]);
-            world.Members[member].EtcdUp = true;
+            // No member can know that it will return.
+            if (IsAbandoned) return;
+            StartEtcd(member);
             world.Time.After(TimeSpan.FromSeconds(10), Crash);
         }
     }
@@ -128,6 +129,50 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
         FollowStorage();
     });
 
+    /// <summary>The switch is away for this time, and one member's port for 30 s more.</summary>
+    public void RestartSwitch(int latePort, double seconds)
+    {
+        foreach (var member in world.Members) DropLink(member.Number, member.Number == latePort ? seconds + 30 : seconds);
+    }
+
+    /// <summary>A member's processes stand still for this time.</summary>
+    public void Stall(int member, double seconds)
+    {
+        if (!Machine(member).Runs) return;
+        Machine(member).Freeze();
+        After(seconds, Machine(member).Thaw);
+    }
+
+    /// <summary>A member's agent is down for this time.</summary>
+    public void CrashAgent(int member, double seconds)
+    {
+        world.Members[member].KillAgent();
+        After(seconds, () => Machine(member).OnRunning(world.Members[member].StartAgent));
+    }
+
+    /// <summary>A member's etcd is down for this time.</summary>
+    public void StopEtcd(int member, double seconds)
+    {
+        EndEtcd(member);
+        After(seconds, () => StartEtcd(member));
+    }
+
+    /// <summary>A clean reboot, whose boot takes this time.</summary>
+    public void Reboot(int member, double seconds)
+    {
+        Machine(member).BootTime = TimeSpan.FromSeconds(seconds);
+        ShutDown(member, () => BootIfSupplied(member), isReboot: true);
+    }
+
+    /// <summary>A member's cord is out for this time.</summary>
+    public void PullCord(int member, double seconds) => For(seconds, isOut => Machine(member).Supply.SetCord(!isOut));
+
+    /// <summary>The mains fail, and return to each member after its own time.</summary>
+    public void FailPower(Func<int, double> secondsOf)
+    {
+        foreach (var member in world.Members) For(secondsOf(member.Number), isOut => member.Machine.Supply.SetMains(!isOut));
+    }
+
     /// <summary>The machine is reset, and boots.</summary>
     public void Crash(int member)
     {
@@ -164,6 +209,17 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
             member.Machine.PowerOff(fence: false);
             whenOff();
         });
+    }
+
+    private void StartEtcd(int member)
+    {
+        _withoutEtcd.Remove(world.Members[member]);
+        world.Members[member].EtcdUp = true;
+    }
+
+    private void BootIfSupplied(int member)
+    {
+        if (Machine(member).Supply.IsLive) Machine(member).PowerOn();
     }
 
     private static bool IsHandingOver(SimMember member) =>

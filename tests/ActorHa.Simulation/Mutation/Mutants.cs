@@ -48,6 +48,7 @@ public static partial class Mutants
         var stories = Path.Combine(options.Repository, "tests", "ActorHa.Scenarios", "stories");
         string[] seeds = ["--hunt", "--seeds", $"{options.Number("seeds", 2000)}"];
         if (options.Has("reference")) return [.. seeds, "--reference", .. options.All("reference")];
+        if (mutant.Site is { } site) return [.. seeds, "--reference", site];
         if (mutant.Story is { } story)
             return ["--story", Directory.GetFiles(stories, $"{story}.scenario", SearchOption.AllDirectories)[0]];
         if (mutant.Fault is { } fault) return [.. seeds, "--fault", fault];
@@ -90,7 +91,7 @@ public static partial class Mutants
             ? (true, "1", $"story {story}: {finding.Value}")
             : (false, "1", $"SURVIVES the story {story}");
 
-    [GeneratedRegex(@"line \d+: .* is not met.*|\bI\d+ at [\d.]+: .*")]
+    [GeneratedRegex(@"line \d+: .* is not met.*|\b(I\d+|worse|message|headline|downtime|advice) at [\d.]+: .*")]
     private static partial Regex StoryFinding();
 
     /// <summary>By processor time: on a busy machine, a mutant that survives would otherwise count as caught.</summary>

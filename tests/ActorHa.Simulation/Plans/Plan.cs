@@ -34,6 +34,9 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
     /// <summary>The reference site on which it is played as a story; null = it is played on its <see cref="Variant"/>.</summary>
     public ReferenceSite? Reference { get; init; }
 
+    /// <summary>Its faults are everyday events on that site, which is compared with the same site without ActorHa.</summary>
+    public bool IsComparison { get; init; }
+
     /// <summary>The faults of the safety phase, and the last one.</summary>
     public IEnumerable<Fault> AllFaults => LastFault is null ? Faults : Faults.Append(LastFault);
 

@@ -10,6 +10,9 @@ namespace ActorHa.Simulation.Reference;
 /// </summary>
 public static class ReferencePlans
 {
+    /// <summary>The length of a fault that does not end by itself.</summary>
+    private const double ForGood = 100_000;
+
     private static readonly string[] HostFailures =
     [
         "power lost", "hung", "processes stopped, kernel alive", "quick reboot", "slow reboot", "cord pulled", "cord pulled",
@@ -76,6 +79,8 @@ public static class ReferencePlans
         var definition = siteName is null ? sites[seed % sites.Count] : sites.Find(site => site.Name == siteName)
             ?? throw new ArgumentException($"--reference needs one of {string.Join(", ", sites.Select(site => site.Name))}");
         var dice = Plan.Dice(seed, 100);
+        if (Plan.Dice(seed, 101).Next(4) == 0) return OfEvents(seed, definition, dice);
+
         var isLong = dice.Next(50) == 0;
         var site = new ReferenceSite(definition.Name, [.. DrawOptions(definition, isLong, dice)]);
         var kinds = DrawKinds(site, count: isLong ? 8 : 1 + dice.Next(4), dice);
@@ -86,6 +91,20 @@ public static class ReferencePlans
         var needsAllMembers = kinds.Concat(past.Faults.Select(fault => fault.Kind)).Any(NeedsAllMembers);
         var fate = needsAllMembers ? Fate.Healed : Fates[dice.Next(Fates.Length)];
         return new(seed, Variant.Plain, end, dice.Next(2), fate, [.. past.Faults, .. faults]) { Reference = site };
+    }
+
+    /// <summary>Whether a fault is a part that has failed for good, which stays so while nobody attends.</summary>
+    internal static bool IsDamage(Fault fault) => fault.For >= ForGood && Damages.Append(LinkFaults.All[1].Name).Contains(fault.Kind);
+
+    private static Plan OfEvents(int seed, EverydaySite definition, Random dice)
+    {
+        string[] hasNoPlainSite = [Container, Health, SlowBoots, LeftAlone];
+        var options = DrawOptions(definition, isLong: false, dice).Except(hasNoPlainSite).Union([RealTimes]);
+        return new(seed, Variant.Plain, Safety: 0, Core: 0, Fate.Healed, DrawnEvents.Draw(definition, dice))
+        {
+            Reference = new(definition.Name, [.. options]),
+            IsComparison = true,
+        };
     }
 
     /// <summary>A site's past: changed settings, an impatient operator, a part that has failed for good, and a coincidence.</summary>
@@ -110,7 +129,7 @@ public static class ReferencePlans
         faults.Add(new(seconds, coincidence, dice.Next(2), length, dice.Next(1 << 20)));
         return (faults, seconds + length);
 
-        void Add(string kind) => faults.Add(new(At: faults.Count, kind, dice.Next(2), For: 100_000, dice.Next(1 << 20)));
+        void Add(string kind) => faults.Add(new(At: faults.Count, kind, dice.Next(2), ForGood, dice.Next(1 << 20)));
     }
 
     /// <summary>Observe mode ends, and lost members are replaced, only with all members there.</summary>
@@ -126,8 +145,9 @@ public static class ReferencePlans
         if (site.HasReplicas && dice.Next(2) == 0) yield return RoomyPools;
         if (dice.Next(2) == 0) yield return History;
         if (dice.Next(4) == 0) yield return Checkpoints;
-        if (isLong && dice.Next(2) == 0) yield return RealTimes;
+        if (dice.Next(isLong ? 2 : 9) == 0) yield return RealTimes;
         else if (dice.Next(5) == 0) yield return SlowBoots;
+        if (dice.Next(2) == 0) yield return LeftAlone;
     }
 
     /// <summary>One kind of failure of a host, and so many other kinds.</summary>

@@ -34,10 +34,14 @@ public sealed record ReferenceSite(string Name, ImmutableArray<string> Options)
     /// <summary>A machine boots as in the everyday table, and a whole volume takes a minute.</summary>
     public const string RealTimes = "real-times";
 
+    /// <summary>Before the repair, nobody attends for a while. See <see cref="UnattendedPhase"/>.</summary>
+    public const string LeftAlone = "left-alone";
+
     /// <summary>By then every guest runs, and every watchdog is armed.</summary>
     private const double Settle = 20;
 
-    private static readonly string[] Known = [Libvirt, Container, Health, RoomyPools, History, Checkpoints, SlowBoots, RealTimes];
+    private static readonly string[] Known =
+        [Libvirt, Container, Health, RoomyPools, History, Checkpoints, SlowBoots, RealTimes, LeftAlone];
 
     /// <summary>Its definition.</summary>
     /// <exception cref="StoryException">There is no such site.</exception>

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Text;
+using ActorHa.Simulation.Everyday;
+using ActorHa.Simulation.Watching;
 using ActorHa.World;
 using static System.Globalization.CultureInfo;
 
@@ -7,13 +9,19 @@ namespace ActorHa.Simulation.Reference;
 
 /// <summary>
 /// A plan on a reference site is written as a story, and the search plays that text. So a finding can be played again from its text alone.
-/// This class adds the commands <c>site</c>, <c>fault</c> and <c>expect recovery</c> to those of any story.
+/// This class adds the commands <c>site</c>, <c>fault</c>, <c>event</c>, <c>expect recovery</c> and <c>expect no-worse</c> to those of
+/// any story.
 /// </summary>
 public sealed class ReferenceStory : IStoryCommands
 {
-    private readonly List<Action> _openFaults = [];
+    /// <summary>After a boot, the members listen for a minute before they decide as usual.</summary>
+    private const double RestOfStartupGrace = 45;
+
+    private readonly List<Action> _openFaults = [], _damages = [];
+    private readonly List<Fault> _events = [];
     private readonly RuleCoverage _coverage = new();
     private ReferenceSite? _site;
+    private SiteWatch? _watch;
     private Liveness? _liveness;
     private int _seed;
 
@@ -27,6 +35,13 @@ public sealed class ReferenceStory : IStoryCommands
         var text = new StringBuilder();
         var now = 0.0;
         text.AppendJoin(' ', ["site", plan.Reference!.Name, $"{plan.Seed}", .. plan.Reference.Options]).Append('\n');
+        if (plan.IsComparison)
+        {
+            foreach (var one in plan.Faults)
+                text.Append(InvariantCulture, $"event {members[one.Member]} {one.At:0.#} {one.For:0.#} {one.Kind}\n");
+            return text.Append(InvariantCulture, $"expect no-worse\n{Player.Bar}\n").ToString();
+        }
+
         foreach (var fault in plan.Faults)
         {
             RunUntil(fault.At);
@@ -64,24 +79,38 @@ public sealed class ReferenceStory : IStoryCommands
         _seed = (int)site.Number(2);
         _site = new(site[1], [.. site.Rest[2..]]);
         _coverage.Follow(world);
-        if (_site.Definition.HasWatchdogs) WatchdogTermsCheck.Follow(world, _site.Definition);
         _site.Boot(world, _seed);
+        _watch = SiteWatch.Follow(world, _site.Definition);
     }
 
     /// <inheritdoc/>
     public bool Do(WorldModel world, ScenarioLine line)
     {
         if (line[0] == "fault") Begin(world, line);
+        else if (line[0] == "event") _events.Add(new(line.Number(2), NameIn(line), line.Member.Number, line.Number(3), Salt: 0));
         else if (line[0] == "expect" && line[1] == "recovery") ExpectRecovery(world, line);
+        else if (line[0] == "expect" && line[1] == "no-worse") ExpectNoWorse(world);
         else return false;
         return true;
     }
 
+    private static string NameIn(ScenarioLine line) => string.Join(' ', line.Rest.Skip(3));
+
+    private void ExpectNoWorse(WorldModel world)
+    {
+        world.Run(RestOfStartupGrace);
+        var comparison = Comparison.Of(_site!.Definition, DrawnEvents.Together(_events), world, _watch!);
+        world.Audit.Throw();
+        foreach (var (harm, _) in comparison.Worse.Where(worse => worse.Price is null)) world.Audit.Breach("worse", harm.Text);
+        world.Audit.Throw();
+    }
+
     private void Begin(WorldModel world, ScenarioLine line)
     {
-        var kind = string.Join(' ', line.Rest.Skip(3));
+        var kind = NameIn(line);
         if (Catalogue.All.All(known => known.Name != kind)) throw new StoryException($"\"{line.Line}\": there is no fault \"{kind}\"");
-        Run.Begin(world, new(At: 0, kind, line.Member.Number, line.Number(2), (int)line.Number(3)), _openFaults);
+        var fault = new Fault(At: 0, kind, line.Member.Number, line.Number(2), (int)line.Number(3));
+        Run.Begin(world, fault, ReferencePlans.IsDamage(fault) ? _damages : _openFaults);
     }
 
     private void ExpectRecovery(WorldModel world, ScenarioLine line)
@@ -91,6 +120,13 @@ public sealed class ReferenceStory : IStoryCommands
         var fate = hasLostHost ? line.OneOf<Fate>(4) : Fate.Healed;
         var plan = new Plan(_seed, Variant.Plain, Safety: 0, core, fate, []) { Reference = _site };
         _liveness = new(world, plan);
+        if (_site!.Has(ReferenceSite.LeftAlone))
+        {
+            foreach (var end in _openFaults.ToArray()) end();
+            new UnattendedPhase(world, _watch!).Play();
+        }
+
+        foreach (var end in _damages.ToArray()) end();
         Run.Repair(world, plan, _liveness, _openFaults);
     }
 }

@@ -59,7 +59,7 @@ public sealed class PulledCordTests(BmcOnlySite site, ITestOutputHelper output) 
         var confirmation = new FenceConfirmCommand("applejack", "applejack", "test");
         await Running.AwaitAsync("a confirmation to be possible", IsPossibleAsync, TimeSpan.FromMinutes(3));
         Assert.True((await Running.PostAsync(Survivor, ApiContract.FenceConfirm, confirmation)).Accepted);
-        await AllBeginWithAsync("confirmed", "4 VMs are back", "actorha power on applejack");
+        await AllBeginWithAsync("confirmed", "lists, mail, monitor, tickets are back", "actorha power on applejack");
         var down = Assert.Single(Notices(), notice => (string?)notice["name"] == "vm-down");
         Assert.Contains("ALARM: lists, mail, monitor, tickets are down", (string?)down["title"]);
         Say($"{down["member"]} has sent \"{down["title"]}\" after {((DateTimeOffset)down["at"]! - pulled).TotalSeconds:0} s");

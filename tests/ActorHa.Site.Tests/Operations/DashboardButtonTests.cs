@@ -33,18 +33,18 @@ public sealed class DashboardButtonTests(ProxmoxDashboardSite site, ITestOutputH
         await browser.CheckAsync(page, "buttons");
 
         await PressAsync("guest?vm=200", "Protect", "wiki", "was added");
-        await PressAsync("guest?vm=tickets", "Stop", "wants tickets stopped", "tickets is stopped");
+        await PressAsync("guest?vm=tickets", "Stop", "wants tickets stopped", "tickets was stopped");
         await PressAsync("guest?vm=tickets", "Start", "tickets starts on", "tickets runs on");
         await PressAsync("guest?vm=mail", "Move to rainbowdash", "moves mail from applejack", "mail runs on rainbowdash");
         await PressAsync("", "Standby", "mail moves to applejack", "rainbowdash has no VMs");
-        await PressAsync("", "End standby", "ends standby", "takes VMs again");
+        await PressAsync("", "End standby", "ends standby", "was ended");
         await PressAsync("", "Maintenance: pause failover", "nothing is started", "Maintenance is on");
         await page.GotoAsync($"{url}act?do=Stop&vm=mail");
         await Expect(page.Locator("#action")).ToContainTextAsync("Not possible maintenance, set by ann (dashboard)");
         await browser.CheckAsync(page, "refused");
-        await PressAsync("", "End maintenance", "ends maintenance", "Maintenance is off");
+        await PressAsync("", "End maintenance", "ends maintenance", "Maintenance was ended");
         await ShellAsync($"{actorha} power off rainbowdash --force --yes");
-        await PressAsync("", "Power on", "powers rainbowdash on", "rainbowdash is back");
+        await PressAsync("", "Power on", "powers rainbowdash on", "rainbowdash came back");
 
         Assert.DoesNotContain("pbkdf2", await ShellAsync($"{actorha} history --json --kind dashboard"));
         Assert.True((await Lab.RefereeAsync()).Clean);

@@ -44,7 +44,8 @@ public sealed class DashboardTests(DashboardSite site, ITestOutputHelper output)
         Say("the page of applejack is stale");
         var link = doomed.GetByRole(AriaRole.Link, new() { Name = "Open rainbowdash" });
         await Expect(link).ToHaveAttributeAsync("href", Site.Description.Dashboards!.UrlOf("rainbowdash").ToString());
-        await AllShowAsync("during", (".answer", "4 VMs are down"), ("[data-vm=mail]", "lost"), (".next", "actorha"));
+        await AllShowAsync(
+            "during", (".answer", "lists, mail, monitor, tickets are down"), ("[data-vm=mail]", "lost"), (".next", "actorha"));
         await Lab.ChassisAsync("silent", "off");
 
         await AllShowAsync(

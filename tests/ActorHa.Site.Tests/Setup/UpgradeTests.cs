@@ -59,10 +59,11 @@ public sealed class UpgradeTests(MixedSite site, ITestOutputHelper output) : Sit
         await UntilAsync("the new defaults", async () => (await Running.StatusAsync("witness"))?.ConfigNumber > before);
 
         var entry = Assert.Single(await HistoryAsync(), entry => entry.Because.StartsWith("the upgrade to", StringComparison.Ordinal));
-        Report(entry.Because);
+        var listed = string.Join("; ", entry.Changes!);
+        Report($"{entry.Because}: {listed}");
         string[] changes = ["suspect-after: 2s → 8s", "challenge: 400ms → 1s", "stay-off → restore", "witness-fences: yes → no"];
-        Assert.All(changes, change => Assert.Contains(change, entry.Because));
-        Assert.DoesNotContain("agent-grace", entry.Because);
+        Assert.All(changes, change => Assert.Contains(change, listed));
+        Assert.DoesNotContain("agent-grace", listed);
         await UntilAsync("all to be protected and running", Running.IsReadyAsync);
         Assert.NotEmpty(guests);
         Assert.Equal(guests, await VmProcessesAsync("applejack"));

@@ -92,6 +92,14 @@ public sealed class SimFenceLevel(WorldModel world)
     /// <summary>The GUID that its BMCs have instead of their hosts' UUIDs; null = they have those.</summary>
     public string? ForeignGuid { get; set; }
 
+    /// <summary>Whether a member gets prompt and true answers about a host, and its commands for that host take effect.</summary>
+    public bool Shows(SimMember reader, SimMember host)
+    {
+        var isFaulty = Silent || Ignores || Mute || Holds || Odd is not null || Delay + LateAnswers + SlowAgent > TimeSpan.Zero;
+        var isUnreachable = host.Machine.BmcIsDead || IsUnreachable?.Invoke(host.Machine) == true || !world.Network.ReachesChassis(reader);
+        return !isFaulty && !isUnreachable && host.Machine.Supply.HasMains;
+    }
+
     /// <summary>Held SETs arrive now.</summary>
     public void ReleaseHeld()
     {

@@ -136,7 +136,7 @@ public sealed class SimJournal(WorldModel world)
     }
 
     /// <summary>Whether this client finds the journal quick, true, and written in words that it knows.</summary>
-    internal bool IsSound(SimMember client) =>
+    public bool IsSound(SimMember client) =>
         _aside.Count == 0
         && !Room.IsFull
         && _strange[client.Number] is null

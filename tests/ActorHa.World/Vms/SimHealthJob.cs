@@ -2,9 +2,7 @@ using ActorHa.Core;
 
 namespace ActorHa.World;
 
-/// <summary>
-/// Executes the effects of one member's <see cref="HealthMonitor"/>. It does nothing where no guest is monitored or sick.
-/// </summary>
+/// <summary>Executes the effects of one member's <see cref="HealthMonitor"/>.</summary>
 internal sealed class SimHealthJob(WorldModel world, SimMember member) : ILetterBox
 {
     private static readonly TimeSpan AnswerTakes = TimeSpan.FromMilliseconds(2);
@@ -40,8 +38,7 @@ internal sealed class SimHealthJob(WorldModel world, SimMember member) : ILetter
     }
 
     private bool IsNeeded() =>
-        member.Mind?.State.Config.Vms.Values.Any(vm => vm.Health is not null) == true
-        || Machine.Processes.Exists(p => p.Guest.Sickness != Sickness.None);
+        member.IsHost || member.Mind?.State.Config.Vms.Values.Any(vm => vm.Health is not null) == true;
 
     private void StepAt(Instant at)
     {

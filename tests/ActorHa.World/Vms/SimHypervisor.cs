@@ -78,7 +78,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     internal bool IsStarting(VmName vm) => _starting.Contains(vm);
 
     /// <summary>Whether a task or a start works on the VM.</summary>
-    internal bool HasTask(VmName vm) => _tasks.ContainsKey(vm) || _starting.Contains(vm);
+    public bool HasTask(VmName vm) => _tasks.ContainsKey(vm) || _starting.Contains(vm);
 
     /// <summary>Begins a task, unless the VM has one. Null is one that names nobody: our own, or Proxmox VE's cleanup.</summary>
     internal bool Lock(VmName vm, HypervisorTask? task) => Machine.Powered && _tasks.TryAdd(vm, task);

@@ -114,6 +114,7 @@ internal static class HistoryCommand
             var lost = entry.Lost ? "  (lost: the journal was restored from a backup)" : "";
             terminal.Out.WriteLine(Terminal.Plain($"#{entry.Index}  {At(entry)}  {entry.Who}  {entry.Command}{lost}"));
             terminal.Out.WriteLine(Terminal.Plain($"    {entry.Because}"));
+            foreach (var line in entry.Changes ?? []) terminal.Out.WriteLine(Terminal.Plain($"      {line}"));
             if (!evidence) continue;
             foreach (var line in entry.Evidence) terminal.Out.WriteLine(Terminal.Plain($"      seen: {line}"));
             foreach (var line in entry.Events) terminal.Out.WriteLine(Terminal.Plain($"      fact: {line}"));

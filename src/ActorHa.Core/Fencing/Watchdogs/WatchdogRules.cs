@@ -38,7 +38,7 @@ internal static class WatchdogRules
             var proof = r.Half is { } half
                 ? new Proof($"{half.Method} and {Method}", says, half.Visible) { WasRunning = half.WasRunning }
                 : new Proof(Method, says);
-            Event fenced = new HostFenced(r.Number, host, r.Incarnation, proof);
+            Event fenced = HostFenced.Of(s, host, proof);
             var takes = Takeover.Takes(s.Evolve([fenced], s.Index + 1), v);
             return new Decision(
                 "watchdog-expired",

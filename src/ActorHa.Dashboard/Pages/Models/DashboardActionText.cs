@@ -3,7 +3,7 @@ using static ActorHa.Dashboard.DashboardActionKind;
 
 namespace ActorHa.Dashboard.Pages;
 
-/// <summary>Which buttons a page has, what they say, and how far their work is.</summary>
+/// <summary>Which buttons a page has, and what they say.</summary>
 internal static class DashboardActionText
 {
     /// <summary>The actions on a guest that can work now.</summary>
@@ -37,31 +37,6 @@ internal static class DashboardActionText
         _ => ("Power on", $"Power {a.Host} on", "Make sure that nobody is working on the machine."),
     };
 
-    /// <summary>How far an action is that was recorded in this entry.</summary>
-    public static (StatusLabel Label, string Sentence) Progress(DashboardAction a, StatusDto status, long entry)
-    {
-        if (status.Index < entry) return Until(false, "", $"{status.Member} has not read the entry yet");
-        var (vm, host) = (status.Vms.FirstOrDefault(vm => vm.Name == a.Vm), status.Members.FirstOrDefault(m => m.Name == a.Host));
-        var staying = status.Vms.Where(one => one.Host == a.Host || one.Move is not null).Select(one => one.Name).ToList();
-        var waits = string.Concat(status.Refusals.Where(r => r.Subject == a.Host).Select(r => $"; {r.Because}"));
-        var ofVm = vm is null ? $"There is no VM {a.Vm}" : $"{a.Vm}: {PageText.LabelOf(vm).Text}; {vm.Reason}".TrimEnd(';', ' ');
-        return a.Kind switch
-        {
-            Move when vm is { State: VmState.Active, Move: null } && vm.Host != a.Host =>
-                (new("Not done", StatusTone.Bad), $"{a.Vm} runs on {vm.Host}"),
-            Move or Start => Until(vm is { State: VmState.Active, Move: null }, $"{a.Vm} runs on {vm?.Host}", ofVm),
-            Stop => Until(vm?.State == VmState.Stopped, $"{a.Vm} is stopped", ofVm),
-            Protect => Until(host?.Unmanaged?.Any(guest => guest.Id == a.Vm) != true, $"{a.Vm} was added", $"{a.Host} is adding it"),
-            StandbyOn => Until(staying.Count == 0, $"{a.Host} has no VMs", $"Not moved yet: {UnprotectedGuests.List(staying)}{waits}"),
-            StandbyOff => Until(host?.Standby is null, $"{a.Host} takes VMs again", $"{a.Host} is in standby"),
-            MaintenanceOn when status.Maintenance.ArmedHosts is { } armed =>
-                Until(false, "", $"A watchdog can still reset {UnprotectedGuests.List(armed)}"),
-            MaintenanceOn => Until(status.Maintenance.On, "Maintenance is on", "Maintenance is off"),
-            MaintenanceOff => Until(!status.Maintenance.On, "Maintenance is off", "Maintenance is on"),
-            _ => Until(host is { Verdict: "alive", Admitted: true, Off: false }, $"{a.Host} is back", $"{a.Host} is not back yet{waits}"),
-        };
-    }
-
     private static IEnumerable<DashboardAction> Possible(IEnumerable<DashboardAction> actions, DashboardSnapshot picture) =>
         picture.Status.Observing ? [] : actions.Where(picture.Accepts);
 
@@ -84,7 +59,4 @@ internal static class DashboardActionText
         if (host.Standby is not null) yield return new(StandbyOff, Host: host.Name);
         else if (IsOnline(host) && couldTakeItsVms) yield return new(StandbyOn, Host: host.Name);
     }
-
-    private static (StatusLabel, string) Until(bool isDone, string done, string meanwhile) =>
-        isDone ? (new("Done", StatusTone.Good), done) : (new StatusLabel("Under way", StatusTone.Warn), meanwhile);
 }

@@ -43,8 +43,9 @@ internal sealed record GuestRow(ListedGuestDto Guest, VmDto? Vm)
     /// <summary>Why the guest is in its state, or unprotected. Empty where the headline says that for all.</summary>
     public string Note(DashboardSnapshot picture)
     {
-        if (Vm is { IsLost: true } || (Guest.Managed && picture.Status.Observing)) return "";
+        if (Guest.Managed && picture.Status.Observing) return "";
+        if (Vm is { IsLost: true }) return (Vm with { Reason = "" }).Outlook;
         var isUnusual = State.Tone is StatusTone.Bad or StatusTone.Warn;
-        return isUnusual || Guest.Reason.Length == 0 ? Vm?.Reason ?? "" : Guest.Explanation;
+        return isUnusual || Guest.Reason.Length == 0 ? Vm?.Outlook ?? "" : Guest.Explanation;
     }
 }

@@ -57,12 +57,10 @@ internal static class PageText
 
     public static StatusLabel LabelOf(VmDto vm) => new(vm.StateName, vm switch
     {
-        { State: VmState.Waiting or VmState.Failed } => StatusTone.Bad,
-        { State: VmState.Stopped } => StatusTone.Idle,
-        { Paused: true } or { Move.IsMigrating: true } => StatusTone.Warn,
-        { Guest.Failure: not null } => StatusTone.Bad,
-        { State: VmState.Active, Guest: null or { Answers: true } } => StatusTone.Good,
-        _ => StatusTone.Warn,
+        { IsDown: true } => StatusTone.Bad,
+        { Condition: GuestCondition.Stopped } => StatusTone.Idle,
+        { Paused: true } or { Move.IsMigrating: true } or { Guest.Answers: false } => StatusTone.Warn,
+        _ => StatusTone.Good,
     });
 
     public static StatusLabel LabelOf(MemberDto member)

@@ -1,13 +1,13 @@
 using ActorHa.Agent.Notifications;
 using ActorHa.World;
 
-namespace ActorHa.Simulation.Everyday;
+namespace ActorHa.Simulation.Watching;
 
 /// <summary>
 /// Stands in for the management cluster and the mail server. As in <see cref="NotificationCoordinator"/>, the oldest agent sends for all
 /// that it reaches, and an agent that has had no answer for 30 s sends for itself. A message arrives when its sender has a link.
 /// </summary>
-internal sealed class SiteMail(WorldModel world, SiteControls controls, Func<SimMember, SimMember, bool> reaches)
+internal sealed class SiteMail(WorldModel world)
 {
     private static readonly TimeSpan SendsAloneAfter = TimeSpan.FromSeconds(30);
 
@@ -18,7 +18,7 @@ internal sealed class SiteMail(WorldModel world, SiteControls controls, Func<Sim
     public List<Notice> Delivered { get; } = [];
 
     /// <summary>Is called for each notification when it is made, also for those to programs.</summary>
-    public Action<Notice> OnNotice { get; init; } = _ => { };
+    public event Action<Notice>? OnNotice;
 
     /// <summary>Whether some agent runs, and could deliver a message.</summary>
     public bool CanSend => world.Members.Any(CanDeliver);
@@ -35,7 +35,8 @@ internal sealed class SiteMail(WorldModel world, SiteControls controls, Func<Sim
     {
         var running = Running();
         var senders = running.FindAll(one => OldestFor(one) == one && world.Time.Now - one.HeardAt >= SendsAloneAfter);
-        var senderOf = running.Except(senders).ToDictionary(one => one, one => senders.Find(sender => reaches(one.Member, sender.Member)));
+        var senderOf = running.Except(senders)
+            .ToDictionary(one => one, one => senders.Find(sender => world.Reaches(one.Member, sender.Member)));
         foreach (var notifier in running) notifier.Report(senderOf.GetValueOrDefault(notifier));
         foreach (var notifier in running.Where(one => senderOf.GetValueOrDefault(one) is null))
             if (world.Time.Now - notifier.HeardAt >= SendsAloneAfter) Queue(notifier);
@@ -46,13 +47,14 @@ internal sealed class SiteMail(WorldModel world, SiteControls controls, Func<Sim
         }
         Deliver();
 
-        SimNotifier OldestFor(SimNotifier one) => running.First(other => other == one || reaches(one.Member, other.Member));
+        SimNotifier OldestFor(SimNotifier one) => running.First(other => other == one || world.Reaches(one.Member, other.Member));
     }
 
-    private bool CanDeliver(SimMember member) => member is { Mind: not null, Machine.Runs: true } && controls.HasLink(member);
+    private bool CanDeliver(SimMember member) =>
+        member is { Mind: not null, MindStuck: false, Machine.Runs: true } && world.HasLink(member);
 
-    /// <summary>Oldest first.</summary>
-    private List<SimNotifier> Running()
+    /// <summary>Those of the agents that run, oldest first.</summary>
+    public List<SimNotifier> Running()
     {
         var members = world.Members.Where(member => member is { Mind: not null, Machine.Runs: true }).ToList();
         foreach (var member in members.Where(member => _newest.GetValueOrDefault(member)?.Agent != member.Mind))
@@ -64,7 +66,7 @@ internal sealed class SiteMail(WorldModel world, SiteControls controls, Func<Sim
     {
         foreach (var notice in sender.Step())
         {
-            OnNotice(notice);
+            OnNotice?.Invoke(notice);
             if (notice.IsFor(Audience.People)) _outbox.Add((sender.Member, notice));
         }
     }

@@ -1,13 +1,12 @@
 using ActorHa.Core;
-using ActorHa.Simulation.Everyday;
 using ActorHa.World;
 
-namespace ActorHa.Simulation.Reference;
+namespace ActorHa.Simulation.Watching;
 
 /// <summary>
 /// Checks the promises of one host's watchdog themselves, so that a run need not meet the accident that a broken promise allows.
 /// </summary>
-internal sealed class WatchdogTermsCheck
+internal sealed class WatchdogTermsCheck : ISiteCheck
 {
     /// <summary>The seconds after which a host must have noticed that a voter is damaged, and that its cable is dead.</summary>
     private const int VoterNoticedWithin = 30, CableNoticedWithin = 70;
@@ -26,24 +25,23 @@ internal sealed class WatchdogTermsCheck
     private Instant? _mayFeedUntil;
 
     /// <summary>The seconds for which each of these has lasted without a break.</summary>
-    private int _withoutVoter, _withoutCable, _ableToRecord;
+    private double _withoutVoter, _withoutCable, _ableToRecord;
 
     private long? _arming;
 
-    private WatchdogTermsCheck(WorldModel world, SimMember host, bool hasCable) =>
-        (_world, _host, _other, _hasCable) = (world, host, world.OtherHost(host, salt: 0), hasCable);
-
-    /// <summary>Begins to check both hosts.</summary>
-    public static void Follow(WorldModel world, EverydaySite site)
+    public WatchdogTermsCheck(WorldModel world, SimMember host, bool hasCable)
     {
-        foreach (var host in world.Hosts)
-        {
-            var check = new WatchdogTermsCheck(world, host, site.HasSecondLink);
-            host.Gate += check.NoteOrder;
-            check._other.Gate += check.CheckProof;
-            check.LookEachSecond();
-        }
+        (_world, _host, _other, _hasCable) = (world, host, world.OtherHost(host, salt: 0), hasCable);
+        _arming = world.Journal.State.Host(host.Name).Watchdog?.Index;
+        host.Gate += NoteOrder;
+        _other.Gate += CheckProof;
     }
+
+    /// <summary>Whether a host reaches a voter's etcd, and that is quick enough to record a takeover.</summary>
+    public static bool IsSoundVoter(WorldModel world, SimMember host, SimMember voter) =>
+        voter is { EtcdUp: true, IsUp: true }
+        && (voter == host || world.Network.Linked(host, voter))
+        && world.Journal.SyncTimeOf(voter) < SlowSync;
 
     private bool NoteOrder(QuorumEffect effect)
     {
@@ -64,14 +62,14 @@ internal sealed class WatchdogTermsCheck
         return true;
     }
 
-    private void LookEachSecond()
+    public void Look()
     {
-        _world.Time.After(TimeSpan.FromSeconds(1), LookEachSecond);
         var state = _world.Journal.State.Host(_host.Name);
         var armed = state.Boot == _host.Machine.Boot ? state.Watchdog : null;
-        _withoutVoter = _world.Members.All(IsSoundVoter) || IsIsolated() ? 0 : _withoutVoter + 1;
-        _withoutCable = _hasCable && IsCableSeenDead() ? _withoutCable + 1 : 0;
-        _ableToRecord = state is { IsLiving: true, IsClosed: false } && CanRecord() ? _ableToRecord + 1 : 0;
+        var hasAllVoters = _world.Members.All(voter => IsSoundVoter(_world, _host, voter));
+        _withoutVoter = hasAllVoters || IsIsolated() ? 0 : _withoutVoter + SiteWatch.Step;
+        _withoutCable = _hasCable && IsCableSeenDead() ? _withoutCable + SiteWatch.Step : 0;
+        _ableToRecord = state is { IsLiving: true, IsClosed: false } && CanRecord() ? _ableToRecord + SiteWatch.Step : 0;
         var isNew = armed?.Index != _arming;
         _arming = armed?.Index;
         if (armed is null) return;
@@ -82,11 +80,6 @@ internal sealed class WatchdogTermsCheck
         if (couldHaveChosen && _withoutCable > CableNoticedWithin && armed.FeedFor < LongFeeding)
             Breach("has the short times without its cable");
     }
-
-    private bool IsSoundVoter(SimMember voter) =>
-        voter is { EtcdUp: true, Machine.Runs: true }
-        && (voter == _host || _world.Network.Linked(_host, voter))
-        && _world.Journal.SyncTimeOf(voter) < SlowSync;
 
     /// <summary>Its reset may be what frees its guests.</summary>
     private bool IsIsolated() => _world.Members.Remove(_host)

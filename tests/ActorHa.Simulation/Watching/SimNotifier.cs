@@ -1,6 +1,7 @@
 using ActorHa.Agent;
 using ActorHa.Agent.Api;
 using ActorHa.Agent.Composition;
+using ActorHa.Agent.Forecasting;
 using ActorHa.Agent.Heartbeats;
 using ActorHa.Agent.Notifications;
 using ActorHa.Agent.Quorum;
@@ -9,7 +10,7 @@ using ActorHa.Core.Wire;
 using ActorHa.Ports.Api;
 using ActorHa.World;
 
-namespace ActorHa.Simulation.Everyday;
+namespace ActorHa.Simulation.Watching;
 
 /// <summary>
 /// The notifications of one agent process, with the reporter, the headline and the scheduler that ship. It has the alarms of the rules and
@@ -23,6 +24,7 @@ internal sealed class SimNotifier : TimeProvider
     private readonly WorldModel _world;
     private readonly LastKnownSite _site;
     private readonly NotificationReporter _reporter;
+    private readonly StatusBuilder _status;
     private long _kept;
 
     /// <param name="world">The world.</param>
@@ -34,13 +36,13 @@ internal sealed class SimNotifier : TimeProvider
         HeardAt = Began;
         _site = new(stateDirectory: null, _readModel, earlier?._site);
         var who = new MemberIdentity(member.Name, "ppnrw", member.IsHost, member.Machine.Boot, Agent.View.Run, [], "", "0");
-        var status = new StatusBuilder(who, _readModel, () => NoBeats, _ => Alarms())
+        _status = new(who, _readModel, () => NoBeats, _ => Alarms())
         {
             Uptime = () => world.Time.Now - Began,
             Reached = () => world.Members.Remove(member).ToDictionary(peer => peer.Name, peer => member.Senders.Contains(peer.Name)),
             LastKnownGuests = () => _site.GuestsThatMayBeDown(who.Boot),
         };
-        _reporter = new(member.Name, _readModel, _site, Alarms, this) { Situation = () => status.Build().Situation };
+        _reporter = new(member.Name, _readModel, _site, Alarms, this) { Situation = () => _status.Build().Situation };
         Scheduler = new(who.Cluster, member.Name.Value);
         Scheduler.Learn(earlier?.Scheduler.Told ?? []);
     }
@@ -64,15 +66,20 @@ internal sealed class SimNotifier : TimeProvider
 
     public override DateTimeOffset GetUtcNow() => _world.Wall;
 
-    /// <summary>Takes over the agent's newest state, and gives its report to its own scheduler and to the sender's.</summary>
+    /// <summary>The first lines of its status and its dashboard.</summary>
+    public StatusHeadline Headline()
+    {
+        Follow();
+        var status = _status.Build();
+        var facts = new ForecastFacts([.. _world.Members.Select(member => member.Name)]);
+        return StatusHeadline.Of(status)
+            ?? StatusHeadline.Of(status, ForecastMapper.Of(Agent.State, Agent.View, facts, new FailoverTimes(Agent.State.Config, [])));
+    }
+
+    /// <summary>Gives its report to its own scheduler and to the sender's.</summary>
     public void Report(SimNotifier? sender)
     {
-        if (Agent.Head.Index != _kept)
-            foreach (var entry in Member.Journal.Entries.Where(entry => entry.Index > _kept && entry.Index <= Agent.Head.Index))
-                _readModel.Keep(entry, entry.When);
-        _kept = Agent.Head.Index;
-        _readModel.Publish(new(Agent.State, Agent.Head, Agent.Newest, Agent.View, Agent.Refusals, Agent.ReadOnly), Agent.HasRead);
-
+        Follow();
         var report = _reporter.Report(Scheduler.Told)!;
         Scheduler.Take(report, Now);
         Scheduler.Watch(Now);
@@ -82,6 +89,16 @@ internal sealed class SimNotifier : TimeProvider
 
     /// <summary>The notifications that are due, if it knows a channel.</summary>
     public IReadOnlyList<Notice> Step() => _site.Channels is null ? [] : Scheduler.Step(Now, _world.Wall, _reporter.Situation);
+
+    /// <summary>Takes over the agent's newest state.</summary>
+    private void Follow()
+    {
+        if (Agent.Head.Index != _kept)
+            foreach (var entry in Member.Journal.Entries.Where(entry => entry.Index > _kept && entry.Index <= Agent.Head.Index))
+                _readModel.Keep(entry, entry.When);
+        _kept = Agent.Head.Index;
+        _readModel.Publish(new(Agent.State, Agent.Head, Agent.Newest, Agent.View, Agent.Refusals, Agent.ReadOnly), Agent.HasRead);
+    }
 
     private IEnumerable<AlarmDto> Alarms()
     {

@@ -1,0 +1,45 @@
+using ActorHa.Core;
+using ActorHa.World;
+
+namespace ActorHa.Simulation.Watching;
+
+/// <summary>No member's headline says "Yes" while a guest has been down for ten seconds.</summary>
+internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteCheck
+{
+    private const double NoticedWithin = 10, AskedEvery = 5;
+
+    /// <summary>A guest's disks are read every 10 s, and two readings must each go unanswered for 10 s.</summary>
+    private const double LostStorageNoticedWithin = 35;
+
+    /// <summary>For each guest that is down, the seconds for which the members could have known that.</summary>
+    private readonly Dictionary<VmName, double> _down = [];
+
+    public void Look()
+    {
+        var down = world.WantedGuests.Where(IsKnowablyDown).ToList();
+        if (down.Count + _down.Count == 0) return;
+        foreach (var back in _down.Keys.Except(down).ToList()) _down.Remove(back);
+        foreach (var vm in down) _down[vm] = _down.GetValueOrDefault(vm) + SiteWatch.Step;
+        if (down.FindIndex(IsDue) is not (>= 0 and var due)) return;
+
+        var wrong = mail.Running().Find(views => IsUpToDate(views.Member) && views.Headline().Word == "Yes");
+        if (wrong is not null)
+            world.Audit.Breach("headline", $"{wrong.Member.Name} says \"Yes\" while {down[due]} has been down for {_down[down[due]]} s");
+    }
+
+    private bool IsDue(VmName vm)
+    {
+        var limit = world.HostOf(vm) is { } host && world.HasLink(host) ? LostStorageNoticedWithin : NoticedWithin;
+        return _down[vm] >= limit && _down[vm] % AskedEvery == 0;
+    }
+
+    /// <summary>The others learn of a guest on a host that still responds only from that host's entries.</summary>
+    private bool IsKnowablyDown(VmName vm)
+    {
+        if (world.Serves(vm) || world.IsInPeoplesHands(vm)) return false;
+        if (world.Journal.State.Vm(vm).Owner is not { } owner || world.Member(owner.Host) is not { IsUp: true } host) return true;
+        return !world.HasLink(host) || (world.CanRecord(host) && host.Machine.SearchLag == TimeSpan.Zero);
+    }
+
+    private bool IsUpToDate(SimMember member) => member.HasWorkingAgent && member.Mind!.Head.Index >= world.Journal.State.Index;
+}

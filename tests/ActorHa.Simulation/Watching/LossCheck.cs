@@ -1,0 +1,109 @@
+using ActorHa.Core;
+using ActorHa.World;
+
+namespace ActorHa.Simulation.Watching;
+
+/// <summary>A write is lost only if its host stays dead, or an operator chooses that. The times are those of the manual.</summary>
+internal sealed class LossCheck(WorldModel world) : ISiteCheck
+{
+    /// <summary>For so long after the proof, a guest also waits for its host's power.</summary>
+    private static readonly TimeSpan PowerWithin = TimeSpan.FromMinutes(3);
+
+    /// <summary>For the readings of a meter, and for the entries.</summary>
+    private static readonly TimeSpan Slack = TimeSpan.FromSeconds(15);
+
+    private readonly Source[] _sources = [new(), new()];
+
+    /// <summary>The guests whose copy an operator has chosen.</summary>
+    private readonly HashSet<VmName> _chosen = [];
+
+    private Instant Now => world.Time.Now;
+
+    public void Read(JournalEntry entry)
+    {
+        foreach (var e in entry.Events)
+        {
+            switch (e)
+            {
+                case FenceRequested request:
+                    SourceOf(request.Host).IsByPerson = request.Operator is not null;
+                    break;
+                case FenceReasonChanged { Operator: not null } ordered:
+                    SourceOf(ordered.Host).IsByPerson = true;
+                    break;
+                case HostFenced fenced:
+                    SourceOf(fenced.Host).ProvenAt = Now;
+                    break;
+                case HostJoined joined:
+                    SourceOf(joined.Host).ProvenAt = null;
+                    break;
+                case VmWanted wanted when entry.Command == "use copy":
+                    _chosen.Add(wanted.Vm);
+                    break;
+                case VmSourceChanged changed:
+                    _chosen.Remove(changed.Vm);
+                    break;
+                case ReplicationStepBegan { Step.Action: ReplicationAction.TakeOver } step when !_chosen.Contains(step.Vm):
+                    CheckTakeover(step.Vm, world.OtherHost(world.Member(step.Host), salt: 0));
+                    break;
+            }
+        }
+    }
+
+    public void Look()
+    {
+        foreach (var host in world.Hosts)
+        {
+            var (source, machine, other) = (_sources[host.Number], host.Machine, world.OtherHost(host, salt: 0));
+            var isSeen = world.Chassis.Shows(other, host) && other.HasWorkingAgent && other.Mind == source.Reader;
+            source.Reader = other.Mind;
+
+            // A meter may miss a short dip.
+            var wasSeenDark = source.WasOutletOff || machine.PoweredAt - machine.DarkAt > Slack;
+            if (machine.Powered && !source.WasPowered && wasSeenDark) source.PowerBackAt = Now;
+            if (!isSeen || !machine.Powered) source.PowerBackAt = null;
+            (source.WasPowered, source.WasOutletOff) = (machine.Powered, !machine.Supply.IsOutletOn);
+        }
+    }
+
+    private Source SourceOf(MemberName host) => _sources[world.Member(host).Number];
+
+    private void CheckTakeover(VmName vm, SimMember host)
+    {
+        var (s, source) = (world.Journal.State, _sources[host.Number]);
+        if (SimReplication.Of(world, vm) is not { } replication || !s.Config.Vms.TryGetValue(vm, out var config)) return;
+        var (old, replica) = (replication.PoolOf(host).Disks[0], replication.PoolOf(world.OtherHost(host, salt: 0)).Disks[0]);
+        if (old is null || replica is null || old.Writes.IsSubsetOf(replica.Writes)) return;
+
+        var staysOff = source.IsByPerson || s.Host(host.Name).Fences > s.Config.Policies.MaxFences || world.Recovery.HasHappened;
+        if (staysOff || config.WaitForHost == TimeSpan.Zero || source.ProvenAt is not { } proven) return;
+        if (WhyTooSoon(host, source.PowerBackAt, proven, config.WaitForHost) is { } why)
+            world.Audit.Breach("I8", $"{vm} gives up its writes on {host.Name}, which {why}");
+    }
+
+    private string? WhyTooSoon(SimMember host, Instant? powerBack, Instant proven, TimeSpan wait)
+    {
+        if (Now - proven < wait - Slack) return $"was proven off only {(Now - proven).TotalSeconds:0} s ago";
+        var isCutOff = host.Machine.Supply is { IsOutletOn: false, HasCord: true, HasMains: true } && host.Machine.CutByFence;
+        if (isCutOff && Now - proven < PowerWithin - Slack) return "has not had its power back";
+        var isInTime = powerBack - proven < PowerWithin - Slack;
+        return isInTime && Now - powerBack < wait - Slack ? $"has had power for only {(Now - powerBack!.Value).TotalSeconds:0} s" : null;
+    }
+
+    private sealed class Source
+    {
+        /// <summary>When its newest boot was proven off; null = it is not.</summary>
+        public Instant? ProvenAt { get; set; }
+
+        public bool IsByPerson { get; set; }
+
+        /// <summary>When it got its power, if the other host's present agent could see that.</summary>
+        public Instant? PowerBackAt { get; set; }
+
+        public DecisionEngine? Reader { get; set; }
+
+        public bool WasPowered { get; set; } = true;
+
+        public bool WasOutletOff { get; set; }
+    }
+}

@@ -1,0 +1,54 @@
+using System.Text.RegularExpressions;
+using ActorHa.Agent.Notifications;
+using ActorHa.Core;
+using ActorHa.World;
+
+namespace ActorHa.Simulation.Watching;
+
+/// <summary>A guest that is down must be named in a message.</summary>
+internal sealed class UntoldGuestCheck(WorldModel world, SiteMail mail) : ISiteCheck
+{
+    /// <summary>The manual's five minutes, and one to notice it.</summary>
+    private const double NamedWithin = 360;
+
+    /// <summary>For each guest that is down: for how long somebody could have been told, and how many messages came before.</summary>
+    private readonly Dictionary<VmName, (double Seconds, int Earlier)> _down = [];
+
+    private readonly HashSet<VmName> _named = [];
+    private int _messages;
+
+    /// <summary>Whether a guest is down that no message has named yet, although one could be sent.</summary>
+    public bool IsPending => _down.Keys.Any(vm => !_named.Contains(vm) && CouldBeTold(vm));
+
+    /// <summary>For how long somebody could have been told of a guest that is down, and was not.</summary>
+    public double UntoldFor(VmName vm) => _down.GetValueOrDefault(vm).Seconds;
+
+    public void Look()
+    {
+        var down = world.WantedGuests.Where(vm => !world.Serves(vm) && !world.IsInPeoplesHands(vm)).ToList();
+        if (down.Count + _down.Count == 0) return;
+        foreach (var back in _down.Keys.Except(down).ToList()) _down.Remove(back);
+        _named.IntersectWith(down);
+        foreach (var vm in down) Follow(vm);
+        _messages = mail.Delivered.Count;
+    }
+
+    private void Follow(VmName vm)
+    {
+        var (seconds, earlier) = _down.GetValueOrDefault(vm, (0, mail.Delivered.Count));
+        if (mail.Delivered.Skip(Math.Max(earlier, _messages)).Any(notice => TellsOf(notice, vm))) _named.Add(vm);
+        if (!_named.Contains(vm) && CouldBeTold(vm)) seconds += SiteWatch.Step;
+        _down[vm] = (seconds, earlier);
+        if (seconds > NamedWithin) world.Audit.Breach("message", $"{vm} is down, and nobody is told within {NamedWithin} s");
+    }
+
+    /// <summary>Only its own agent can know what has become of a guest on a host that still responds.</summary>
+    private bool CouldBeTold(VmName vm)
+    {
+        var owner = world.Journal.State.Vm(vm).Owner is { } recorded ? world.Member(recorded.Host) : null;
+        return mail.CanSend && owner is not { IsUp: true, HasWorkingAgent: false };
+    }
+
+    private static bool TellsOf(Notice notice, VmName vm) =>
+        notice.Kind == NotificationKind.Alarm && NotificationText.Body(notice).Any(line => Regex.IsMatch(line, $@"\b{vm}\b"));
+}
