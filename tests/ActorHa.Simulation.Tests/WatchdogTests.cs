@@ -96,7 +96,8 @@ public sealed class WatchdogTests
     private static WorldModel Booted()
     {
         var world = new WorldModel(1, Cadence.Agent);
-        world.Boot((Variant.Plain with { Watchdogs = new(WatchdogLevel.Only) }).Config(), Run.Settle);
+        var variant = Variant.Plain with { Watchdogs = new(WatchdogLevel.Only) };
+        world.Boot(variant.Config(), Run.SettleOf(variant));
         Assert.Equal("applejack", Assert.Single(world.RunsOn("vm0")));
         return world;
     }

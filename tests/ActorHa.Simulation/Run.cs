@@ -10,6 +10,9 @@ public static class Run
     /// <summary>Boot, configuration, first starts, arming: seconds before faults begin.</summary>
     public const double Settle = 8;
 
+    /// <summary>The same for a certain site. Its watchdogs are armed only after 10 s of evidence.</summary>
+    public static double SettleOf(Variant variant) => variant.Watchdogs is null ? Settle : Settle + 12;
+
     /// <summary>Plays it.</summary>
     /// <param name="plan">What to do.</param>
     /// <param name="prepare">Anything else, before the world gets power.</param>
@@ -24,7 +27,7 @@ public static class Run
         var open = new List<Action>();
         var breach = FindingOf(() => world, () =>
         {
-            world.Boot(plan.Variant.Config(), Settle);
+            world.Boot(plan.Variant.Config(), SettleOf(plan.Variant));
             foreach (var fault in plan.Faults) Schedule(world, fault, open);
             world.Run(plan.Safety);
             Repair(world, plan, liveness, open);

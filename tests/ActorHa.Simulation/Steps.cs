@@ -159,7 +159,7 @@ public sealed record Meeting(Base Base, int Seed, ImmutableArray<AtStep> Faults)
         var result = Run.Play(plan with { Faults = [], Unattended = Base.Unattended }, world =>
         {
             Base.Prepare?.Invoke(world);
-            world.Time.After(TimeSpan.FromSeconds(5 + Run.Settle), () => Begin(world));
+            world.Time.After(TimeSpan.FromSeconds(5 + Run.SettleOf(plan.Variant)), () => Begin(world));
         });
         return result with { Plan = plan };
 

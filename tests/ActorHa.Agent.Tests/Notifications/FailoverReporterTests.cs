@@ -83,6 +83,7 @@ public sealed class FailoverReporterTests
     public void A_vm_with_probes_is_recovered_only_when_it_answers()
     {
         _story.IsProbed(Mail);
+        Assert.Empty(Read());
         _story.IsFenced(Applejack);
         _story.Starts(Lists, Rainbowdash);
         _story.Starts(Mail, Rainbowdash);

@@ -13,6 +13,7 @@ public sealed class PeerViewTests
         HeardAt = new Instant(1),
         HearsUs = new Instant(2),
         Direct = true,
+        IsNewlyRelayed = true,
         Power = Power.On,
         IsPowerOld = true,
         ConfigNumber = 3,

@@ -88,7 +88,8 @@ internal sealed class SimNotifier : TimeProvider
     }
 
     /// <summary>The notifications that are due, if it knows a channel.</summary>
-    public IReadOnlyList<Notice> Step() => _site.Channels is null ? [] : Scheduler.Step(Now, _world.Wall, _reporter.Situation);
+    public IReadOnlyList<Notice> Step() =>
+        _site.Channels is { Count: > 0 } ? Scheduler.Step(Now, _world.Wall, _reporter.Situation) : [];
 
     /// <summary>Takes over the agent's newest state.</summary>
     private void Follow()
