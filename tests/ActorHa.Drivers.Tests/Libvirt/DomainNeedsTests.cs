@@ -60,6 +60,8 @@ public sealed class DomainNeedsTests
     public async Task Needs_that_cannot_be_checked_are_named_also_for_an_image_of_another_account_than_qemus()
     {
         await using var bench = new LibvirtBench(ownsImages: true);
+        // libvirtd listens before it has given its folders to QEMU's account, and answers only afterwards.
+        await bench.Daemon.VirshAsync("list");
         var agent = bench.Agent();
         var domain = Domain.Empty(Domain.Qcow2(bench.Image("mail.qcow2")), "<resource><partition>/machine/mail</partition></resource>");
         Assert.Equal("", await agent.LacksAsync(bench.Vm, new VmDefinition("libvirt", domain), None));
