@@ -97,16 +97,22 @@ internal sealed partial class DowntimeCheck : ISiteCheck
     private void CheckMessage(Notice notice)
     {
         foreach (Match stated in StatedTime().Matches(notice.Text))
-            if (new VmName(stated.Groups["vm"].Value) is var vm && _downtimes.TryGetValue(vm, out var downtime))
-                Compare(vm, double.Parse(stated.Groups["seconds"].Value, CultureInfo.InvariantCulture), downtime, "a message");
+        {
+            // A late message may be about an earlier outage, after which the guest ran on the other host.
+            var vm = new VmName(stated.Groups["vm"].Value);
+            if (_world.HostOf(vm)?.Name.Value != stated.Groups["host"].Value || !_downtimes.TryGetValue(vm, out var downtime)) continue;
+            Compare(vm, double.Parse(stated.Groups["seconds"].Value, CultureInfo.InvariantCulture), downtime, "a message");
+        }
     }
 
     private void Compare(VmName vm, double stated, double downtime, string where)
     {
-        if (Math.Abs(stated - downtime) > Tolerance)
+        // The simulated clocks run up to 0.4 % fast or slow, a hundred times more than real ones.
+        var drift = downtime * _world.Members.Max(member => Math.Abs(member.Machine.ClockRate - 1));
+        if (Math.Abs(stated - downtime) > Tolerance + drift)
             _world.Audit.Breach("downtime", $"{vm} was down for {downtime:0.0} s, and {where} says {stated:0.0} s");
     }
 
-    [GeneratedRegex(@"(?<vm>[\w-]+) runs on [\w-]+ after (?<seconds>[\d.]+) s")]
+    [GeneratedRegex(@"(?<vm>[\w-]+) runs on (?<host>[\w-]+) after (?<seconds>[\d.]+) s")]
     private static partial Regex StatedTime();
 }

@@ -14,6 +14,7 @@ internal sealed class UntoldGuestCheck(WorldModel world, SiteMail mail) : ISiteC
     /// <summary>For each guest that is down: for how long somebody could have been told, and how many messages came before.</summary>
     private readonly Dictionary<VmName, (double Seconds, int Earlier)> _down = [];
 
+    /// <summary>The guests that a message has named, and that have not run since.</summary>
     private readonly HashSet<VmName> _named = [];
     private int _messages;
 
@@ -26,9 +27,9 @@ internal sealed class UntoldGuestCheck(WorldModel world, SiteMail mail) : ISiteC
     public void Look()
     {
         var down = world.WantedGuests.Where(vm => !world.Serves(vm) && !world.IsInPeoplesHands(vm)).ToList();
+        _named.RemoveWhere(world.Serves);
         if (down.Count + _down.Count == 0) return;
         foreach (var back in _down.Keys.Except(down).ToList()) _down.Remove(back);
-        _named.IntersectWith(down);
         foreach (var vm in down) Follow(vm);
         _messages = mail.Delivered.Count;
     }
