@@ -85,7 +85,9 @@ public sealed class ExemptionStoryTests
     private static WorldModel PlayDirected(Base story, Exemption withheld)
     {
         var without = story with { Prepare = story.Prepare + (world => world.Audit.Withheld = withheld) };
-        return new Meeting(without, 4, []).Play().World;
+        var run = new Meeting(without, 4, []).Play();
+        Assert.False(run.Broken is "crash", run.Breach);
+        return run.World;
     }
 
     private static WorldModel PlayScenario(string name, Exemption withheld)
