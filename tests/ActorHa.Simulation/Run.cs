@@ -10,7 +10,7 @@ public static class Run
     /// <summary>Boot, configuration, first starts, arming: seconds before faults begin.</summary>
     public const double Settle = 8;
 
-    /// <summary>The same for a certain site. Its watchdogs are armed only after 10 s of evidence.</summary>
+    /// <summary>The seconds before faults begin on this site. Watchdogs are armed only after 10 s of evidence.</summary>
     public static double SettleOf(Variant variant) => variant.Watchdogs is null ? Settle : Settle + 12;
 
     /// <summary>Plays it.</summary>

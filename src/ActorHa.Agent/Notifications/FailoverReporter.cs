@@ -96,11 +96,8 @@ public sealed class FailoverReporter
                 var wasOff = entry.Events.Any(other => other is FenceSwitching);
                 _requests[r.Host] = new Request(entry.When, entry.Because, r.Reason, wasOff) { LastHeard = entry.When - r.Silence };
                 break;
-            case FenceChallenged again when _requests.TryGetValue(again.Host, out var disputed):
+            case var _ when RenewedSilence.In(e) is { } again && _requests.TryGetValue(again.Host, out var disputed):
                 _requests[again.Host] = disputed with { LastHeard = entry.When - again.Silence };
-                break;
-            case FenceSwitching { Silence: { } silence } again when _requests.TryGetValue(again.Host, out var disputed):
-                _requests[again.Host] = disputed with { LastHeard = entry.When - silence };
                 break;
             case FenceReasonChanged { Operator: not null } ordered:
                 _requests[ordered.Host] = new Request(entry.When, entry.Because, FenceReason.Operator, false);

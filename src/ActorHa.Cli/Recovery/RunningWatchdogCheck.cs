@@ -29,7 +29,7 @@ internal static class RunningWatchdogCheck
         return null;
     }
 
-    /// <summary>The same for a host whose agent runs, and whose guests can still be moved; null if it may leave.</summary>
+    /// <summary>Why a host whose agent still runs must not be removed from the cluster; null if it may.</summary>
     /// <param name="machine">This machine.</param>
     /// <param name="configured">The device of its configured watchdog; null = it has none.</param>
     /// <param name="runtimeDirectory">The agent's, which names a timer that it still feeds after that has left the configuration.</param>

@@ -54,25 +54,18 @@ public sealed record PastFailover(
         var requested = request.Events.OfType<FenceRequested>().FirstOrDefault();
         if (requested is { Reason: not FenceReason.SilentHost }) return null;
 
-        // A host that has answered its challenge was heard again since the request.
         var silence = requested?.Silence;
         foreach (var entry in line.Where(entry => entry.Index < proven.Index))
-            foreach (var e in entry.Events)
-                if (NewSilence(e) is var (number, time) && number == fenced.Request) (request, silence) = (entry, time);
+        {
+            var renewed = entry.Events.Select(RenewedSilence.In).FirstOrDefault(again => again?.Request == fenced.Request);
+            if (renewed is not null) (request, silence) = (entry, renewed.Silence);
+        }
 
         var failover = new PastFailover(fenced.Host, request, proven, fenced.Proof, silence ?? UsualSilence(request, timers), []);
         var starts = new FailoverStarts(failover);
         foreach (var entry in line.Where(entry => entry.Index >= proven.Index)) starts.Read(entry);
         return failover with { Vms = starts.Vms, IsExact = silence is not null, IsComplete = starts.IsComplete };
     }
-
-    /// <summary>If an event says that a host has failed again after disputing its fence: the request, and the new silence.</summary>
-    private static (Epoch Request, TimeSpan? Silence)? NewSilence(Event e) => e switch
-    {
-        FenceChallenged challenge => (challenge.Request, challenge.Silence),
-        FenceSwitching { Silence: not null } switching => (switching.Request, switching.Silence),
-        _ => null,
-    };
 
     /// <summary>
     /// See <see cref="FenceRequested.Silence"/>. A host that responds without its agent may have rebooted long ago. A failover does not

@@ -149,7 +149,8 @@ public sealed class HealthMonitor
         var others = ImmutableSortedDictionary.CreateBuilder<VmName, CheckReport>();
         foreach (var guest in _guests.Values)
         {
-            if (guest.IsOwn && findings.OfOwn(guest) is var report && IsNeeded(guest, report)) own[guest.Vm] = report;
+            var report = guest.IsOwn ? findings.OfOwn(guest) : null;
+            if (report is not null && IsNeeded(guest, report)) own[guest.Vm] = report;
             if (guest is not { IsJudged: true, ToCheck: { Cause: not FailureCause.Crash } failure }) continue;
             if (findings.OfOther(guest) is { } result) others[guest.Vm] = new(failure.Index, result);
         }

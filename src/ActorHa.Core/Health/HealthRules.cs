@@ -91,7 +91,8 @@ internal static class HealthRules
                 AlarmKind.GuestFailed,
                 vm.Value,
                 $"{vm} does not answer on {v.Self} ({down.Detail}): it is not restarted while {s.OperationOf(vm)} is running");
-        if ((IsMonitored(own.Config, health.Failure) ? WhyNotJudged(s, vm, seen) : "it is no longer monitored") is { } why)
+        var whyNotJudged = IsMonitored(own.Config, health.Failure) ? WhyNotJudged(s, vm, seen) : "it is no longer monitored";
+        if (whyNotJudged is { } why)
             return health.Failure is null ? null : ($"the failure of {vm} is not acted on: {why}", ended);
         if (ReportOf(v, own) is not { } report) return null;
         if (CauseOf(report) is { } cause)

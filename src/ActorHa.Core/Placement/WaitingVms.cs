@@ -60,6 +60,8 @@ internal static class WaitingVms
     private static string? WithWayOut(ClusterState s, View v, VmName vm, string? reason)
     {
         if (s.Vm(vm).Replication is not { } r || SourceWait.MayBeReturning(s, v, r)) return reason;
-        return reason == ZfsReplicaHosts.WhyWait(s, vm, r) ? ZfsReplicaHosts.WhyWait(s, vm, r, offersLoss: true) : reason;
+
+        var waitsForItsSource = reason == ZfsReplicaHosts.WhyWait(s, vm, r);
+        return waitsForItsSource ? ZfsReplicaHosts.WhyWait(s, vm, r, offersLoss: true) : reason;
     }
 }
