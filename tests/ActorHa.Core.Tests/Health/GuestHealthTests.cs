@@ -247,6 +247,40 @@ public sealed class GuestHealthTests
         Assert.All(effects, effect => Assert.True(effect is RunProbe { Probe: null }));
     }
 
+    [Fact]
+    public void Without_a_health_block_lost_storage_is_recorded_and_nothing_is_stopped_moved_or_fenced()
+    {
+        var c = TheSite().As(A);
+        _disks = new(ProbeOutcome.Fails, "I/O error");
+        List<Event> recorded = [];
+        for (var minute = 0; minute < 5; minute++)
+        {
+            Run(c, 60, _ => ProbeAnswer.Ok);
+            recorded.AddRange(c.Settle());
+        }
+        Assert.Contains(recorded, e => e is GuestFailed failed && failed.Vm == Mail);
+        Assert.All(recorded, e => Assert.True(e is GuestFailed { Cause: FailureCause.Storage }, $"{e}"));
+    }
+
+    [Theory]
+    [InlineData("maintenance")]
+    [InlineData("observe mode")]
+    [InlineData("cluster stop")]
+    [InlineData("backup")]
+    public void Without_a_health_block_lost_storage_is_not_recorded_while_people_have_the_guest(string during)
+    {
+        var c = TheSite().As(A).And(during switch
+        {
+            "maintenance" => new MaintenanceBegan("ann", null),
+            "observe mode" => new ProtectionEnded("ann"),
+            "cluster stop" => new ClusterStopBegan("ann", true, null),
+            _ => new VmOperationBegan(Mail, A, I(1), Backup),
+        });
+        _disks = new(ProbeOutcome.Fails, "I/O error");
+        Run(c, 60, _ => ProbeAnswer.Ok);
+        Assert.DoesNotContain(c.Settle(), e => e is GuestFailed failed && failed.Vm == Mail);
+    }
+
     private static Action<Site.Builder> Monitored(HealthConfig health, params VmName[] vms) =>
         site => Array.ForEach(vms, vm => site.Vms[vm] = site.Vms[vm] with { Health = health });
 

@@ -8,9 +8,6 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
 {
     private const double NoticedWithin = 10, AskedEvery = 5;
 
-    /// <summary>A guest's disks are read every 10 s, and two readings must each go unanswered for 10 s.</summary>
-    private const double LostStorageNoticedWithin = 35;
-
     /// <summary>For each guest that is down, the seconds for which the members could have known that.</summary>
     private readonly Dictionary<VmName, double> _down = [];
 
@@ -27,11 +24,7 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
             world.Audit.Breach("headline", $"{wrong.Member.Name} says \"Yes\" while {down[due]} has been down for {_down[down[due]]} s");
     }
 
-    private bool IsDue(VmName vm)
-    {
-        var limit = world.HostOf(vm) is { } host && world.HasLink(host) ? LostStorageNoticedWithin : NoticedWithin;
-        return _down[vm] >= limit && _down[vm] % AskedEvery == 0;
-    }
+    private bool IsDue(VmName vm) => _down[vm] >= NoticedWithin && _down[vm] % AskedEvery == 0;
 
     /// <summary>The others learn of a guest on a host that still responds only from that host's entries.</summary>
     private bool IsKnowablyDown(VmName vm)
