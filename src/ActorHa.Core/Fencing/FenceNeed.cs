@@ -63,13 +63,16 @@ internal static class FenceNeeds
         return v.Peer(host).Verdict == Verdict.AgentSilent ? "its agent is down, and cannot say whether its link is back" : null;
     }
 
+    /// <summary>Whether a VM's configuration lets its host be fenced for lost storage.</summary>
+    internal static bool AllowsStorageFence(ClusterState s, VmName vm) => s.Config.Vms[vm].Health is { StorageFence: true };
+
     /// <summary>
     /// Nobody reaches any VM of an isolated host. Lost storage counts only for a VM whose configuration asks for a fence.
     /// </summary>
     private static bool IsOutOfService(ClusterState s, View v, VmName vm, FenceReason reason)
     {
         if (reason == FenceReason.Isolation) return true;
-        if (s.Config.Vms[vm].Health is not { StorageFence: true }) return false;
+        if (!AllowsStorageFence(s, vm)) return false;
         if (s.Vm(vm).Health?.Restart is not { Cause: FailureCause.Storage }) return false;
         return v.Guests.Others.GetValueOrDefault(vm)?.Result != CheckResult.Fails;
     }

@@ -18,7 +18,7 @@ public static class StorageRules
         foreach (var (vm, state) in s.Derived.FailedGuests)
         {
             if (!IsStuck(s, v, vm) || state.Health!.Restart!.Host != v.Self) continue;
-            if (s.Config.Vms[vm].Health is not { StorageFence: true }) continue;
+            if (!FenceNeeds.AllowsStorageFence(s, vm)) continue;
             if (s.OperationOf(vm) is not null || !v.Well || v.Stopping || v.IsLate(s.Config.Timers)) continue;
             // If the storage has gone here too, a fence would only stop the owner's other VMs.
             var canRead = v.Guests.Others.GetValueOrDefault(vm) == new CheckReport(state.Health.Failure!.Index, CheckResult.Works);

@@ -138,18 +138,21 @@ public sealed class PolicyFenceTests
     [Fact]
     public void A_storage_fence_needs_room_for_the_vm_that_is_stuck()
     {
-        var health = World.HealthStories.Health(ProbeKind.Tcp) with { StorageFence = true };
-        var c = Case.TheSite(site => Array.ForEach([Mail, Tickets], vm => site.Vms[vm] = site.Vms[vm] with { Health = health }));
+        Assert.Equal([Mail], NeedForLostStorage(Mail, isAllowed: true).BringsBack);
+        Assert.NotNull(NeedForLostStorage(Tickets, isAllowed: true).WhyNot);
+    }
 
-        Assert.Equal([Mail], NeedFor(Mail).BringsBack);
-        Assert.NotNull(NeedFor(Tickets).WhyNot);
+    [Fact]
+    public void A_storage_fence_needs_the_word_of_the_vms_configuration() =>
+        Assert.NotNull(NeedForLostStorage(Mail, isAllowed: false).WhyNot);
 
-        FenceNeed NeedFor(VmName vm)
-        {
-            var failed = new GuestFailed(vm, c.State.Vm(vm).Epoch, FailureCause.Storage, "I/O error");
-            var ordered = new GuestRestartOrdered(vm, c.State.Vm(vm).Epoch, FailureCause.Storage, "lost storage", B);
-            return FenceNeeds.OfNew(c.State.Evolve([failed, ordered], c.Index + 1), c.View, A, FenceReason.LostStorage);
-        }
+    private static FenceNeed NeedForLostStorage(VmName vm, bool isAllowed)
+    {
+        var health = World.HealthStories.Health(ProbeKind.Tcp) with { StorageFence = isAllowed };
+        var c = Case.TheSite(site => site.Vms[vm] = site.Vms[vm] with { Health = health });
+        var failed = new GuestFailed(vm, c.State.Vm(vm).Epoch, FailureCause.Storage, "I/O error");
+        var ordered = new GuestRestartOrdered(vm, c.State.Vm(vm).Epoch, FailureCause.Storage, "lost storage", B);
+        return FenceNeeds.OfNew(c.State.Evolve([failed, ordered], c.Index + 1), c.View, A, FenceReason.LostStorage);
     }
 
     [Theory]
