@@ -169,7 +169,8 @@ public class BeatCodecTests
         Assert.True(Round(2_000));
         var before = GC.GetAllocatedBytesForCurrentThread();
         var all = Round(10_000);
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        // The runtime may allocate once on this thread. One object for each heartbeat would be 240,000 bytes.
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10_000);
         Assert.True(all);
 
         bool Round(int times)
