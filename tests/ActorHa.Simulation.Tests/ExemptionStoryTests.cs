@@ -1,3 +1,4 @@
+using ActorHa.Simulation.Reference;
 using ActorHa.World;
 
 namespace ActorHa.Simulation.Tests;
@@ -8,7 +9,7 @@ namespace ActorHa.Simulation.Tests;
 /// </summary>
 public sealed class ExemptionStoryTests
 {
-    /// <summary>The name of a directed story, or of a scenario's file.</summary>
+    /// <summary>The name of a directed story or of a scenario's file, or the text of a story on a reference site.</summary>
     private static readonly Dictionary<Exemption, string> Stories = new()
     {
         [Exemption.StartedPastTheHook] = "started by hand",
@@ -40,6 +41,7 @@ public sealed class ExemptionStoryTests
         [Exemption.BackWithoutAgent] = "a hung host wakes without its agent while power-off commands are ignored",
         [Exemption.RepeatedPowerOff] = "power-off commands ignored, and it is heard between two false offs",
         [Exemption.PowerOffBeforeAdmission] = "a late power-off command and a host that reboots",
+        [Exemption.CutAsItStarted] = ReferenceSearchTests.CutAsItStarts,
         [Exemption.StalledFence] = "dead-bmc-and-a-further-host",
         [Exemption.WatchdogStillArmed] = "a host hangs just before maintenance, with its watchdog armed",
         [Exemption.IsolationMisjudged] = "a stalled agent repeats for minutes that it has lost its guests' link",
@@ -90,12 +92,17 @@ public sealed class ExemptionStoryTests
         return run.World;
     }
 
-    private static WorldModel PlayScenario(string name, Exemption withheld)
+    private static WorldModel PlayScenario(string story, Exemption withheld)
+    {
+        var isOnReferenceSite = story.StartsWith("site ", StringComparison.Ordinal);
+        var player = new Player { Withheld = withheld, MoreCommands = isOnReferenceSite ? new ReferenceStory() : null };
+        Assert.Throws<BreachException>(() => player.Play(isOnReferenceSite ? story : TextOf(story)));
+        return player.World;
+    }
+
+    private static string TextOf(string scenario)
     {
         var folder = Path.Combine(MutantFileTests.Root(), "tests", "ActorHa.Scenarios", "stories");
-        var text = File.ReadAllText(Directory.GetFiles(folder, $"{name}.scenario", SearchOption.AllDirectories).Single());
-        var player = new Player { Withheld = withheld };
-        Assert.Throws<BreachException>(() => player.Play(text));
-        return player.World;
+        return File.ReadAllText(Directory.GetFiles(folder, $"{scenario}.scenario", SearchOption.AllDirectories).Single());
     }
 }

@@ -6,6 +6,32 @@ namespace ActorHa.Simulation.Tests;
 /// <summary>The search of the reference sites. <c>ops/test</c> plays a sample of its runs.</summary>
 public sealed class ReferenceSearchTests
 {
+    /// <summary>The power returns between the last reading and the effect of the power-off.</summary>
+    internal const string CutAsItStarts = """
+        site chassis 1 left-alone
+        chassis latency 3
+        cord applejack out
+        run 3.3
+        cord applejack in
+        run 5
+        expect power applejack off
+        expect recovery
+        ----
+
+        """;
+
+    /// <summary>The guest under its old name never gets a new host, nor a reason to wait.</summary>
+    private const string RenamedDuringAnOutage = """
+        site small-pcs 1 left-alone
+        fault rainbowdash 0.28 670511 slow reboot
+        run 8.48
+        fault applejack 0.84 926090 a guest is renamed
+        run 31.5
+        expect recovery
+        ----
+
+        """;
+
     private static readonly List<Plan> Plans = [.. Enumerable.Range(0, 1500).Select(seed => ReferencePlans.Of(seed))];
 
     [Fact]
@@ -30,6 +56,16 @@ public sealed class ReferenceSearchTests
         var player = ReferenceStory.NewPlayer();
         player.Play(ReferenceStory.Of(Plans[seed]));
         Assert.Equal(run.World.Story, player.World.Story);
+    }
+
+    [Theory]
+    [InlineData(CutAsItStarts)]
+    [InlineData(RenamedDuringAnOutage)]
+    public void An_earlier_finding_is_gone(string story)
+    {
+        var player = ReferenceStory.NewPlayer();
+        player.Play(story);
+        Assert.Empty(player.World.Audit.Breaches);
     }
 
     [Fact]

@@ -12,6 +12,12 @@ internal static class PowerRules
     /// </summary>
     public static readonly TimeSpan WithoutQuorumAfter = TimeSpan.FromSeconds(60);
 
+    /// <summary>
+    /// The longest time for which a power-on waits for the host's failover. Some VMs never get an outcome: one that has left the
+    /// configuration, or that no host may take. A host that boots earlier starts nothing before it has joined.
+    /// </summary>
+    private static readonly TimeSpan AwaitsFailoverFor = TimeSpan.FromSeconds(30);
+
     /// <summary>Whether a fence has ended since the order was given, so that the checks made for the order are out of date.</summary>
     public static bool IsOvertaken(View v, MemberName host, PowerOnOrder order) => v.RequestEnded.GetValueOrDefault(host) > order.Index;
 
@@ -19,7 +25,9 @@ internal static class PowerRules
     public static string? WhyNot(ClusterState s, View v, MemberName host)
     {
         if (WhyNever(s, v, host) is { } never) return never;
-        // Power on only after the failover is recorded: each VM is running, waiting with a reason, or refused.
+        if (v.SinceLearned(v.RequestEnded.GetValueOrDefault(host)) > AwaitsFailoverFor) return null;
+
+        // The failover is recorded when each VM is running, waiting with a reason, or refused.
         var open =
             s.Vms.FirstOrDefault(vm => vm.Value.Owner?.Host == host && !s.IsOwned(vm.Key) && vm.Value.Wanted && vm.Value.Waiting is null);
         return open.Value is not null ? $"the failover of {open.Key} is not recorded yet" : null;

@@ -32,10 +32,15 @@ public sealed class PowerRuleTests
     }
 
     [Fact]
+    public void A_host_is_powered_on_after_half_a_minute_even_if_a_VM_never_gets_an_outcome() =>
+        TheSite(b => b.Policies = b.Policies with { PowerOnAfterFence = PowerOnPolicy.On }).As(W).Sees(A, Verdict.PoweredOff)
+            .And(Asks(A, B), Switches(A, B), new HostFenced(E(5), A, I(1), Off)).Later(31).Decides().ThenRecords<PowerOnOrdered>();
+
+    [Fact]
     public void A_host_is_not_powered_on_before_its_failover_is_recorded_or_under_the_stay_off_policy()
     {
         TheSite(b => b.Policies = b.Policies with { PowerOnAfterFence = PowerOnPolicy.On }).As(W).Sees(A, Verdict.PoweredOff)
-            .And(Asks(A, B), Switches(A, B), new HostFenced(E(5), A, I(1), Off)).Later(60).Decides().ThenNothing("is not recorded yet");
+            .And(Asks(A, B), Switches(A, B), new HostFenced(E(5), A, I(1), Off)).Later(29).Decides().ThenNothing("is not recorded yet");
         Recovered(PowerOnPolicy.StayOff).Later(100).Decides().ThenRecordsNo<PowerOnOrdered>();
         Recovered(person: "operator").Later(100).Decides().ThenRecordsNo<PowerOnOrdered>();
         Recovered().And(new MaintenanceBegan("operator", null)).Decides().ThenRecordsNo<PowerOnOrdered>();

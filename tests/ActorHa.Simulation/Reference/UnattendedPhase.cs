@@ -12,6 +12,9 @@ internal sealed class UnattendedPhase(WorldModel world, SiteWatch watch)
 {
     private const int Longest = 1200, QuietFor = 15;
 
+    /// <summary>A silent host's power is read this often, by a device that answers promptly.</summary>
+    private static readonly TimeSpan BetweenReadings = TimeSpan.FromSeconds(0.5);
+
     public void Play()
     {
         for (int seconds = 0, quiet = 0; seconds < Longest && quiet < QuietFor; seconds++)
@@ -27,7 +30,8 @@ internal sealed class UnattendedPhase(WorldModel world, SiteWatch watch)
     private bool IsOwedPower(SimMember host)
     {
         var isCut = host.Machine is { Powered: false, CutByFence: true, IsGone: false, Supply.HasCord: true };
-        return isCut && !IsToStayOff(world.Journal.State, host.Name) && CanSwitch(world.OtherHost(host, salt: 0), host);
+        if (!isCut || IsToStayOff(world.Journal.State, host.Name) || !CanSwitch(world.OtherHost(host, salt: 0), host)) return false;
+        return !world.Audit.Exempt(Exemption.CutAsItStarted, host.Machine.DarkAt - host.Machine.PoweredAt < BetweenReadings);
     }
 
     /// <summary>The cases that the manual names.</summary>

@@ -54,6 +54,7 @@ public sealed class Exemption
     public static Exemption BackWithoutAgent { get; } = new(Power);
     public static Exemption RepeatedPowerOff { get; } = new(Power);
     public static Exemption PowerOffBeforeAdmission { get; } = new(Power);
+    public static Exemption CutAsItStarted { get; } = new(Power);
     public static Exemption StalledFence { get; } = new(Power);
     public static Exemption WatchdogStillArmed { get; } = new(Power);
     public static Exemption IsolationMisjudged { get; } = new(Power);
