@@ -9,7 +9,7 @@ namespace ActorHa.Simulation.Tests;
 /// </summary>
 public sealed class ExemptionStoryTests
 {
-    /// <summary>The name of a directed story or of a scenario's file, or the text of a story on a reference site.</summary>
+    /// <summary>The name of a directed story, or of the file of a scenario or of a finding.</summary>
     private static readonly Dictionary<Exemption, string> Stories = new()
     {
         [Exemption.StartedPastTheHook] = "started by hand",
@@ -41,7 +41,7 @@ public sealed class ExemptionStoryTests
         [Exemption.BackWithoutAgent] = "a hung host wakes without its agent while power-off commands are ignored",
         [Exemption.RepeatedPowerOff] = "power-off commands ignored, and it is heard between two false offs",
         [Exemption.PowerOffBeforeAdmission] = "a late power-off command and a host that reboots",
-        [Exemption.CutAsItStarted] = ReferenceSearchTests.CutAsItStarts,
+        [Exemption.CutAsItStarted] = "host-is-cut-as-it-starts",
         [Exemption.StalledFence] = "dead-bmc-and-a-further-host",
         [Exemption.WatchdogStillArmed] = "a host hangs just before maintenance, with its watchdog armed",
         [Exemption.IsolationMisjudged] = "a stalled agent repeats for minutes that it has lost its guests' link",
@@ -92,17 +92,13 @@ public sealed class ExemptionStoryTests
         return run.World;
     }
 
-    private static WorldModel PlayScenario(string story, Exemption withheld)
+    private static WorldModel PlayScenario(string name, Exemption withheld)
     {
-        var isOnReferenceSite = story.StartsWith("site ", StringComparison.Ordinal);
-        var player = new Player { Withheld = withheld, MoreCommands = isOnReferenceSite ? new ReferenceStory() : null };
-        Assert.Throws<BreachException>(() => player.Play(isOnReferenceSite ? story : TextOf(story)));
+        var stories = Path.Combine(MutantFileTests.Root(), "tests", "ActorHa.Scenarios", "stories");
+        var finding = Directory.GetFiles(ReferenceSearchTests.Findings, $"{name}.scenario").SingleOrDefault();
+        var text = File.ReadAllText(finding ?? Directory.GetFiles(stories, $"{name}.scenario", SearchOption.AllDirectories).Single());
+        var player = new Player { Withheld = withheld, MoreCommands = finding is null ? null : new ReferenceStory() };
+        Assert.Throws<BreachException>(() => player.Play(text));
         return player.World;
-    }
-
-    private static string TextOf(string scenario)
-    {
-        var folder = Path.Combine(MutantFileTests.Root(), "tests", "ActorHa.Scenarios", "stories");
-        return File.ReadAllText(Directory.GetFiles(folder, $"{scenario}.scenario", SearchOption.AllDirectories).Single());
     }
 }

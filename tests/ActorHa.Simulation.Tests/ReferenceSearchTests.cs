@@ -6,31 +6,8 @@ namespace ActorHa.Simulation.Tests;
 /// <summary>The search of the reference sites. <c>ops/test</c> plays a sample of its runs.</summary>
 public sealed class ReferenceSearchTests
 {
-    /// <summary>The power returns between the last reading and the effect of the power-off.</summary>
-    internal const string CutAsItStarts = """
-        site chassis 1 left-alone
-        chassis latency 3
-        cord applejack out
-        run 3.3
-        cord applejack in
-        run 5
-        expect power applejack off
-        expect recovery
-        ----
-
-        """;
-
-    /// <summary>The guest under its old name never gets a new host, nor a reason to wait.</summary>
-    private const string RenamedDuringAnOutage = """
-        site small-pcs 1 left-alone
-        fault rainbowdash 0.28 670511 slow reboot
-        run 8.48
-        fault applejack 0.84 926090 a guest is renamed
-        run 31.5
-        expect recovery
-        ----
-
-        """;
+    /// <summary>The reduced stories of what the search has found in the product.</summary>
+    internal static readonly string Findings = Path.Combine(MutantFileTests.Root(), "tests", "ActorHa.Simulation", "Reference", "findings");
 
     private static readonly List<Plan> Plans = [.. Enumerable.Range(0, 1500).Select(seed => ReferencePlans.Of(seed))];
 
@@ -58,13 +35,14 @@ public sealed class ReferenceSearchTests
         Assert.Equal(run.World.Story, player.World.Story);
     }
 
+    public static TheoryData<string> FindingFiles => [.. Directory.GetFiles(Findings).Select(file => Path.GetFileName(file))];
+
     [Theory]
-    [InlineData(CutAsItStarts)]
-    [InlineData(RenamedDuringAnOutage)]
-    public void An_earlier_finding_is_gone(string story)
+    [MemberData(nameof(FindingFiles))]
+    public void An_earlier_finding_is_gone(string file)
     {
         var player = ReferenceStory.NewPlayer();
-        player.Play(story);
+        player.Play(File.ReadAllText(Path.Combine(Findings, file)));
         Assert.Empty(player.World.Audit.Breaches);
     }
 

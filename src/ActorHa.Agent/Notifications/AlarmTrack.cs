@@ -35,6 +35,9 @@ internal sealed class AlarmTrack(NotificationItem item, IEnumerable<string> seen
     /// <summary>For how long it is known to have been over; zero if that is not known.</summary>
     public TimeSpan EndedFor => _now - (_endedAt ?? _now);
 
+    /// <summary>Whether it is reported, or is missing from the report of a member that would see it.</summary>
+    public bool IsKnown => IsActive || _endedAt is not null;
+
     public bool IsFlapping => _spans.Count >= Flaps;
 
     /// <summary>It was not active within the hour.</summary>

@@ -79,7 +79,7 @@ internal sealed class PeopleSchedule(AlarmHistory history)
 
         // A guest that has come back is named again if it goes down again.
         var stillDown = active.SelectMany(track => track.Item.Guests?.Down ?? []).ToHashSet();
-        foreach (var told in repeated.Select(alarm => Told.Find(alarm.Key)!).Where(told => told.Item.Guests is not null))
+        foreach (var told in Told.All.Where(told => told.Item.Guests is not null && history[told.Item.Key].IsKnown))
             Told.Set(told.WithGuests(told.Item.Guests!.Down.Where(stillDown.Contains)));
 
         var named = Told.All.SelectMany(told => told.Item.Guests?.Down ?? []).ToHashSet();

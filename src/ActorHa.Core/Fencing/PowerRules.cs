@@ -129,7 +129,7 @@ internal static class PowerRules
         $"the request of {order.Operator} to power {host} on is dropped: {why}",
         new PowerOnEnded(host, false, why));
 
-    /// <summary>The policy that powers a fenced host on once its failover is recorded, unless it has been fenced too often.</summary>
+    /// <summary>The policy that powers a fenced host on after its failover, unless it has been fenced too often.</summary>
     public static Decision? OrderPowerOn(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in s.EachHost())
@@ -174,7 +174,7 @@ internal static class PowerRules
         if (v.IsHost && !s.Host(v.Self).IsFit) return null;
         return Decision.Record(
             "power-on-again",
-            $"{host} was fenced and its failover is recorded: {v.Self} powers it on (policy)",
+            $"{host} was fenced: {v.Self} powers it on (policy)",
             new PowerOnOrdered(host, v.Self, v.Run, PowerOnOrder.ByPolicy));
     }
 

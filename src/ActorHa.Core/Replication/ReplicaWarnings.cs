@@ -12,7 +12,7 @@ internal static class ReplicaWarnings
         foreach (var vm in s.Derived.FollowedReplicas)
         {
             if (s.Vm(vm).Replication is not { } r) continue;
-            foreach (var problem in Problems(s, vm, r)) no.Alarm(AlarmKind.Replication, vm.Value, $"{vm}: {problem}");
+            foreach (var problem in Problems(s, v, vm, r)) no.Alarm(AlarmKind.Replication, vm.Value, $"{vm}: {problem}");
             if (WhyNoFailover(Trial.Of(s), v, vm, r) is { } why)
                 no.Alarm(AlarmKind.Replication, vm.Value, $"{vm} could not fail over from {r.Source}: {why}");
             if (WhyDown(s, v, vm, r) is { } waits) no.Alarm(AlarmKind.VmWaits, vm.Value, $"{vm} {waits}");
@@ -20,7 +20,7 @@ internal static class ReplicaWarnings
         return null;
     }
 
-    private static IEnumerable<string> Problems(ClusterState s, VmName vm, VmReplication r)
+    private static IEnumerable<string> Problems(ClusterState s, View v, VmName vm, VmReplication r)
     {
         if (r.ReportOf(s, r.Source)?.Problem is { } jobs) yield return jobs;
         foreach (var (host, copy) in r.Hosts.Where(host => s.Host(host.Key).IsLiving))
@@ -29,7 +29,9 @@ internal static class ReplicaWarnings
             if (r.ReportOf(s, host) is { Use: ReplicaUse.NoRoom }) yield return WaitingJobs.ForRoom(s, vm, r, host);
             if (copy.Outdated is null) continue;
             if (copy.Failed is { Step.Aside: not null }) yield return WaitingJobs.ForUnkeptWrites(s, vm, r, host);
-            yield return s.Vm(vm).Home == host
+
+            // A host that has just booted may still have its old cluster files.
+            yield return s.Vm(vm).Home == host && !SourceWait.MayBeReturning(s, v, r)
                 ? $"its configuration is on {host}, whose copy is outdated: do not migrate it, but move that file back to {r.Source}, "
                     + $"or {DrbdCopies.WayOut(vm, host.Value)}"
                 : $"the unsent writes on {host} are not kept yet: do not migrate it to {host}, and do not enable or delete its job";

@@ -24,7 +24,7 @@ public sealed class PowerRuleTests
     public void By_policy_a_fenced_host_gets_its_power_back_when_its_recovery_is_recorded()
     {
         var c = Recovered();
-        c.Decides().ThenBecause("its failover is recorded: rainbowdash powers it on (policy)").ThenRecords<PowerOnOrdered>(o => o.Operator == "policy");
+        c.Decides().ThenBecause("was fenced: rainbowdash powers it on (policy)").ThenRecords<PowerOnOrdered>(o => o.Operator == "policy");
         c.AndMine(new PowerOnOrdered(A, B, RunOf(B), "policy"));
         Assert.True(c.Orders().Fences[A].SwitchOn);
         c.Decides().ThenRecordsNo<PowerOnOrdered>();

@@ -193,16 +193,19 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (!room && !s.IsOwned(vm) && v.Waiting?.StartsWith("waits for ", StringComparison.Ordinal) == true) continue;
             return $"{vm} does not run (owner {v.Owner?.Host.ToString() ?? "none"}, {v.Waiting ?? "no reason recorded"})";
         }
+        // A guest that has left the cluster keeps the hold on its unsent writes.
         bool MayHold(VmName vm) => s.Vm(vm).Replication is { } r
-            && (r.Chosen is not null || r.Takeover is not null || r.Hosts.Values.Any(copy => copy.Outdated is not null));
+            ? r.Chosen is not null || r.Takeover is not null || r.Hosts.Values.Any(copy => copy.Outdated is not null)
+            : !s.Config.Vms.ContainsKey(vm) && !s.UnsentWrites.IsEmpty;
         var stillHeld = world.Storage.Zfs.Guests
             .Find(guest => !MayHold(guest.Vm) && running.Any(host => guest.PoolOf(host).Hold is not null));
         // An outdated copy may have been kept a moment ago, and its hold ends only at the host's next look.
         if (!stays && stillHeld is not null) return $"the disks of {stillHeld.Vm} stay held";
         var toAbsentHosts = world.Storage.Zfs.Guests.SelectMany(guest => guest.Jobs)
             .Where(job => s.Config.Hosts.ContainsKey(job.Target.Name) && s.Host(job.Target.Name).Joined == Incarnation.None);
-        // No job may run while a chosen copy has not started. Whether its guest may wait was judged above.
-        var held = s.Vms.Values.SelectMany(vm => vm.Replication is { Chosen: null } r ? r.HeldJobs : []).ToList();
+        // No job may run while a guest has not started on its new copy. Whether it may wait was judged above.
+        var held = s.Vms.Where(vm => s.PhaseOf(vm.Key) != VmPhase.Waiting)
+            .SelectMany(vm => vm.Value.Replication is { Chosen: null } r ? r.HeldJobs : []).ToList();
         var awaitAJoin = !held.Except(toAbsentHosts.Select(job => job.Id)).Any();
         if (_site.Lost.Length == 0 && !stays && held.Count > 0 && !world.Audit.Exempt(Exemption.JobToAbsentHost, awaitAJoin))
             return $"a job stays disabled: {string.Join(", ", held)}";

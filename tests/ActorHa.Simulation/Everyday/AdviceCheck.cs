@@ -46,7 +46,8 @@ internal sealed class AdviceCheck(WorldModel world, Func<SimMember, SimMember, b
 
     private bool HearsOfGuests(SimMember member, SimMember other)
     {
-        var canAnswer = other.Mind is not null || other.EtcdUp;
+        // Only the agents use the direct cable by themselves.
+        var canAnswer = other.Mind is not null || (other.EtcdUp && world.Network.Linked(member, other));
         return other != member && other.Machine.Processes.Count > 0 && canAnswer && reaches(member, other);
     }
 }

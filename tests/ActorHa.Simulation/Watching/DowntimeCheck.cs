@@ -80,6 +80,9 @@ internal sealed partial class DowntimeCheck : ISiteCheck
         // A guest that is lost a second time before it runs belongs to two failovers.
         _lostAt.Clear();
         if (_heardAt.GetValueOrDefault(host) is not { } heard) return;
+
+        // It was back for a moment between two looks, or has booted without joining.
+        if ((_world.Member(host).LastSignAt - heard).TotalSeconds > Tolerance) return;
         foreach (var vm in _ran[host]) _lostAt[vm] = heard;
     }
 

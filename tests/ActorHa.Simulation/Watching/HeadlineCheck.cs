@@ -10,12 +10,17 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
 
     /// <summary>For each guest that is down, the seconds for which the members could have known that.</summary>
     private readonly Dictionary<VmName, double> _down = [];
+    private int _starts;
 
     public void Look()
     {
         var down = world.WantedGuests.Where(IsKnowablyDown).ToList();
+        var started = world.Starts.Skip(_starts).Select(start => start.Vm).ToList();
+        _starts = world.Starts.Count;
         if (down.Count + _down.Count == 0) return;
-        foreach (var back in _down.Keys.Except(down).ToList()) _down.Remove(back);
+
+        // A guest that has started since the last look is down for a new cause.
+        foreach (var back in _down.Keys.Except(down).Concat(started).ToList()) _down.Remove(back);
         foreach (var vm in down) _down[vm] = _down.GetValueOrDefault(vm) + SiteWatch.Step;
         if (down.FindIndex(IsDue) is not (>= 0 and var due)) return;
 

@@ -25,13 +25,15 @@ internal sealed class WatchdogTermsCheck : ISiteCheck
     private Instant? _mayFeedUntil;
 
     /// <summary>The seconds for which each of these has lasted without a break.</summary>
-    private double _withoutVoter, _withoutCable, _ableToRecord;
+    private double _withoutCable, _ableToRecord, _inMaintenance;
+    private readonly double[] _withoutVoter;
 
     private long? _arming;
 
     public WatchdogTermsCheck(WorldModel world, SimMember host, bool hasCable)
     {
         (_world, _host, _other, _hasCable) = (world, host, world.OtherHost(host, salt: 0), hasCable);
+        _withoutVoter = new double[world.Size];
         _arming = world.Journal.State.Host(host.Name).Watchdog?.Index;
         host.Gate += NoteOrder;
         _other.Gate += CheckProof;
@@ -47,9 +49,17 @@ internal sealed class WatchdogTermsCheck : ISiteCheck
     {
         if (effect is not HoldWatchdog { Order: var order }) return true;
         var now = _world.Time.Now;
+        if (order.Mode == WatchdogMode.Feed && HasReadARequest()) Breach("feeds its watchdog although it has read a request against it");
         if (order.Mode == WatchdogMode.Feed) _mayFeedUntil = now + (order.Until - _host.Machine.Now);
         else if (order.Mode != WatchdogMode.Leave && !(_mayFeedUntil < now)) _mayFeedUntil = now;
         return true;
+    }
+
+    private bool HasReadARequest()
+    {
+        var state = _world.Journal.State.Host(_host.Name);
+        var isUndisputed = state.Request is { } request && request.Phase(state) != FencePhase.Disputed;
+        return isUndisputed && _host.Mind?.Head.Index == _world.Journal.State.Index;
     }
 
     /// <summary>A host may stall for one timeout before its last feeding, and its timer then runs for another.</summary>
@@ -66,20 +76,30 @@ internal sealed class WatchdogTermsCheck : ISiteCheck
     {
         var state = _world.Journal.State.Host(_host.Name);
         var armed = state.Boot == _host.Machine.Boot ? state.Watchdog : null;
-        var hasAllVoters = _world.Members.All(voter => IsSoundVoter(_world, _host, voter));
-        _withoutVoter = hasAllVoters || IsIsolated() ? 0 : _withoutVoter + SiteWatch.Step;
+        foreach (var voter in _world.Members)
+        {
+            var isMissing = !IsSoundVoter(_world, _host, voter) && !IsIsolated();
+            _withoutVoter[voter.Number] = isMissing ? _withoutVoter[voter.Number] + SiteWatch.Step : 0;
+        }
         _withoutCable = _hasCable && IsCableSeenDead() ? _withoutCable + SiteWatch.Step : 0;
         _ableToRecord = state is { IsLiving: true, IsClosed: false } && CanRecord() ? _ableToRecord + SiteWatch.Step : 0;
+        _inMaintenance = IsIdleInMaintenance() ? _inMaintenance + SiteWatch.Step : 0;
         var isNew = armed?.Index != _arming;
         _arming = armed?.Index;
         if (armed is null) return;
 
         if (_mayFeedUntil - _world.Time.Now > armed.FeedFor * 1.01) Breach("may feed for longer than its recorded feed-for");
         var couldHaveChosen = isNew || _ableToRecord > RecordsWithin;
-        if (couldHaveChosen && _withoutVoter > VoterNoticedWithin) Breach("is armed without a spare voter");
+        if (couldHaveChosen && _withoutVoter.Max() > VoterNoticedWithin) Breach("is armed without a spare voter");
         if (couldHaveChosen && _withoutCable > CableNoticedWithin && armed.FeedFor < LongFeeding)
             Breach("has the short times without its cable");
+        if (Math.Min(_inMaintenance, _ableToRecord) > RecordsWithin) Breach("is armed in maintenance");
     }
+
+    /// <summary>A start or a migration that has begun needs the watchdog until it is over.</summary>
+    private bool IsIdleInMaintenance() =>
+        _world.Journal.State is { Maintenance: not null } s
+        && s.Vms.Keys.All(vm => s.OperationOf(vm) is null && s.PhaseOf(vm) != VmPhase.Starting);
 
     /// <summary>Its reset may be what frees its guests.</summary>
     private bool IsIsolated() => _world.Members.Remove(_host)

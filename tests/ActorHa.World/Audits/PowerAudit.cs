@@ -17,6 +17,10 @@ internal sealed class PowerAudit(WorldModel world) : GuaranteeAudit(world, "I3")
     /// <summary>The time that an agent gets to feed again: beyond the timers if the watchdog is armed, and in all if it is not.</summary>
     private static readonly TimeSpan FeedsArmedWithin = TimeSpan.FromSeconds(8), FeedsUnarmedWithin = TimeSpan.FromSeconds(4);
 
+    /// <summary>A power-on waits so long after the proof for the outcome of the host's VMs.</summary>
+    private static readonly TimeSpan AwaitsOutcomes = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<MemberName, Instant> _provenAt = [];
     private readonly HashSet<(SimMember Member, int Agent, long Order)> _begunOrders = [];
     private readonly HashSet<Epoch> _requestsAgainstHealthyHosts = [];
 
@@ -105,7 +109,8 @@ internal sealed class PowerAudit(WorldModel world) : GuaranteeAudit(world, "I3")
                 if (off.Executor != entry.Who) Breach($"{entry.Who} lets {off.Executor} send power-off commands");
                 if (s.Maintenance is not null) Breach($"{off.Host} is to be powered off under maintenance");
                 break;
-            case PowerOnOrdered on: CheckOutcomesRecorded(s, on.Host); break;
+            case HostFenced fenced: _provenAt[fenced.Host] = Now; break;
+            case PowerOnOrdered on: CheckOutcomesRecorded(s, by, on.Host); break;
         }
     }
 
@@ -150,9 +155,11 @@ internal sealed class PowerAudit(WorldModel world) : GuaranteeAudit(world, "I3")
         }
     }
 
-    /// <summary>A host is powered on once each of its VMs has a new owner, or a recorded reason to wait.</summary>
-    private void CheckOutcomesRecorded(ClusterState s, MemberName host)
+    /// <summary>A host is powered on once each of its VMs has a new owner or a recorded reason to wait, or after the wait for that.</summary>
+    private void CheckOutcomesRecorded(ClusterState s, SimMember by, MemberName host)
     {
+        if ((Now - _provenAt.GetValueOrDefault(host)) * by.Machine.ClockRate >= AwaitsOutcomes) return;
+
         // A drill ends a boot that owns nothing. What became of an earlier one is no reason to leave the host off.
         if (s.Host(host).Drill is not null) return;
         foreach (var vm in s.Vms.Keys.Where(s.Config.Vms.ContainsKey))

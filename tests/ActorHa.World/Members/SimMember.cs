@@ -108,6 +108,9 @@ public sealed partial class SimMember : ILetterBox
     /// <summary>Its watch of the journal misses news, tells others late, and some more than once.</summary>
     public bool WatchConfused { get; set; }
 
+    /// <summary>When another member last got a heartbeat of it, or an answer of its etcd.</summary>
+    public Instant LastSignAt { get; internal set; }
+
     /// <summary>It hears no datagram.</summary>
     public bool Deaf { get; set; }
 

@@ -151,7 +151,11 @@ public sealed class Network(WorldModel world, Random random)
         datagram.Leaves();
         world.Time.After(delay, () =>
         {
-            if (Passes(from, to, link)) to.Heart.Arrives(datagram, link);
+            if (Passes(from, to, link))
+            {
+                from.LastSignAt = world.Time.Now;
+                to.Heart.Arrives(datagram, link);
+            }
             datagram.Arrived();
         });
     }

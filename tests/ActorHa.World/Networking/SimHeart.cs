@@ -198,6 +198,7 @@ internal sealed class WatchBox(WorldModel world, SimMember member, SimMember pee
             // A status call to the peer's etcd member: a process, not only a kernel.
             var answers = peer.IsVoter && world.Network.Linked(member, peer) && peer.Machine is { Runs: true, Booted: true } && peer.EtcdUp;
             answers &= peer.Journal == member.Journal;
+            if (answers) peer.LastSignAt = world.Time.Now;
             var delay = answers ? TimeSpan.FromMilliseconds(3) + world.Network.Distance(member, peer) : PeerFailureDetector.ProbeTimeout;
             member.PostLater(delay, this, new ProbeAnswered(member.Machine.Now, answers));
         }
