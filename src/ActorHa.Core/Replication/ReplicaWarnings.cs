@@ -30,10 +30,11 @@ internal static class ReplicaWarnings
             if (copy.Outdated is null) continue;
             if (copy.Failed is { Step.Aside: not null }) yield return WaitingJobs.ForUnkeptWrites(s, vm, r, host);
 
-            // A host that has just booted may still have its old cluster files.
-            yield return s.Vm(vm).Home == host && !SourceWait.MayBeReturning(s, v, r)
-                ? $"its configuration is on {host}, whose copy is outdated: do not migrate it, but move that file back to {r.Source}, "
-                    + $"or {DrbdCopies.WayOut(vm, host.Value)}"
+            // Just after a boot, the hosts may still have old cluster files.
+            var orLoss = SourceWait.MayBeReturning(s, v, r) ? "" : $", or {DrbdCopies.WayOut(vm, host.Value)}";
+            yield return s.Vm(vm).Home == host
+                ? $"its configuration is on {host}, whose copy is outdated: do not migrate it, "
+                    + $"but move that file back to {r.Source}{orLoss}"
                 : $"the unsent writes on {host} are not kept yet: do not migrate it to {host}, and do not enable or delete its job";
         }
     }
