@@ -39,7 +39,7 @@ internal sealed class UnattendedPhase(WorldModel world, SiteWatch watch)
     {
         var isByPerson = s.Host(host) is { SwitchedOff.ByOperator: true } or { Leaving: true } or { Drill: not null };
         var isQuarantined = s.Host(host).Fences >= s.Config.Policies.MaxFences;
-        var isSuspended = s.Maintenance is not null || s.IsObserving || world.Recovery.HasHappened;
+        var isSuspended = s.Maintenance is not null || s.IsObserving || s.Restored > 0 || world.Recovery.HasHappened;
         var isByPolicy = s.Config.Policies.PowerOnAfterFence == PowerOnPolicy.StayOff || world.Corosync.IsQDeviceDead;
         return isByPerson || isQuarantined || isSuspended || isByPolicy;
     }

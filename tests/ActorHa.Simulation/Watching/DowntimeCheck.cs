@@ -101,9 +101,10 @@ internal sealed partial class DowntimeCheck : ISiteCheck
     {
         foreach (Match stated in StatedTime().Matches(notice.Text))
         {
-            // A late message may be about an earlier outage, after which the guest ran on the other host.
+            // A late message may be about an earlier outage, so only the first one is judged.
             var vm = new VmName(stated.Groups["vm"].Value);
-            if (_world.HostOf(vm)?.Name.Value != stated.Groups["host"].Value || !_downtimes.TryGetValue(vm, out var downtime)) continue;
+            var isFirstOutage = _world.Starts.Count(start => start.Vm == vm) == 2;
+            if (!isFirstOutage || !_downtimes.TryGetValue(vm, out var downtime)) continue;
             Compare(vm, double.Parse(stated.Groups["seconds"].Value, CultureInfo.InvariantCulture), downtime, "a message");
         }
     }
@@ -116,6 +117,6 @@ internal sealed partial class DowntimeCheck : ISiteCheck
             _world.Audit.Breach("downtime", $"{vm} was down for {downtime:0.0} s, and {where} says {stated:0.0} s");
     }
 
-    [GeneratedRegex(@"(?<vm>[\w-]+) runs on (?<host>[\w-]+) after (?<seconds>[\d.]+) s")]
+    [GeneratedRegex(@"(?<vm>[\w-]+) runs on [\w-]+ after (?<seconds>[\d.]+) s")]
     private static partial Regex StatedTime();
 }
