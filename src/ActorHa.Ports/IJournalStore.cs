@@ -26,7 +26,7 @@ public interface IJournalStore : IAsyncDisposable
 
     /// <summary>
     /// Sends a quorum probe ("pulse"): writes the member's own key outside the journal, to learn whether a majority still accepts writes,
-    /// and what the journal's head is.
+    /// and what the journal's head is. With an empty payload it writes nothing, and a majority confirms the read.
     /// </summary>
     Task<PulseOutcome> PulseAsync(MemberName member, ReadOnlyMemory<byte> payload, TimeSpan patience, CancellationToken cancel);
 

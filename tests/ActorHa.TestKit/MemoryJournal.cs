@@ -119,7 +119,7 @@ public sealed class MemoryJournal
     {
         lock (_lock)
         {
-            _pulses[member] = payload.ToArray();
+            if (!payload.IsEmpty) _pulses[member] = payload.ToArray();
             var all = _pulses.ToDictionary(p => p.Key, p => (ReadOnlyMemory<byte>)p.Value);
             return new PulseOutcome(true, "memory", _head) { Pulses = all };
         }

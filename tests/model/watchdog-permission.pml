@@ -3,6 +3,7 @@
  * A has a permission from a write of its own, from a heartbeat that the other hosts have echoed, or from its previous agent. Every host
  * reads the journal late, and every message may be held up. A disputes a request, the others challenge it again, A arms with a shorter
  * time, and its agent crashes. The third host may have been added after A has armed.
+ *   BY_WRITING=0          a quorum probe that only reads, and may be stale, counts like a write
  *   FROM_SENDING=0        an echo counts from its arrival
  *   EVERY_HOST=0          the echo of one host is enough
  *   SAME_POSITION=0       an echo counts whatever its sender has read
@@ -16,6 +17,9 @@
  *   LOWER_FIRST=0         the stored deadline stays when the host arms with a shorter time
  *   REACH=1, 2, 3         a proof is given after A has fed by an echo; in a dispute; by its previous agent's deadline
  */
+#ifndef BY_WRITING
+#define BY_WRITING 1
+#endif
 #ifndef FROM_SENDING
 #define FROM_SENDING 1
 #endif
@@ -132,7 +136,7 @@ init {
 
   /* A reads, writes, disputes, and arms with the shorter time. An entry that it reads after the proof would be that proof. */
   :: d_step { a_read < head -> a_read++; inherited = (phase[a_read] == OPEN -> 0 : inherited) }
-  :: d_step { a_read == head && !proved -> age = 0; has_written = 1 }
+  :: d_step { (a_read == head && !proved) || !BY_WRITING -> age = 0; has_written = 1 }
   :: d_step { MAY_APPEND && a_read == head && phase[head] == OPEN -> own_entry(DISPUTED, began[head]) }
   :: d_step { MAY_APPEND && a_read == head && phase[head] == NONE && !shortened ->
               if :: LOWER_FIRST -> stored = 0; inherited = 0 :: else fi;

@@ -195,7 +195,8 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies p
 
     private async Task<QuorumMessage> PulseAsync(SendQuorumProbe pulse, CancellationToken cancel)
     {
-        var outcome = await parts.Journal.PulseAsync(pulse.As, parts.PeerAlarms.Write(pulse.Sent), JournalTimeout, cancel);
+        var payload = parts.PeerAlarms.Write(pulse.Sent, onlyIfChanged: pulse.MayOnlyRead);
+        var outcome = await parts.Journal.PulseAsync(pulse.As, payload, JournalTimeout, cancel);
         parts.PeerAlarms.Read(outcome.Pulses);
         return new QuorumProbeSettled(pulse.Sent, outcome.Accepted, outcome.Detail, outcome.Head)
         {

@@ -17,12 +17,17 @@ internal sealed class ClusterJoiner(
 
     private IReadOnlySet<MemberName> _asked = FrozenSet<MemberName>.Empty;
     private (SiteRegister Register, long At)? _first;
+    private TimeSpan _longestPause;
 
     /// <summary>
     /// Returns two nulls once the session has joined. Otherwise it returns why the session must end, and any generation that it has
     /// founded for the next one.
     /// </summary>
-    public async Task<(string? Why, ClusterGeneration? Next)> EnterAsync(ClusterGeneration place, TimeSpan pulse, CancellationToken stop)
+    /// <param name="place">The generation to join.</param>
+    /// <param name="pause">Returns the longest time between two quorum probes that write.</param>
+    /// <param name="stop">Ends the attempts.</param>
+    public async Task<(string? Why, ClusterGeneration? Next)> EnterAsync(
+        ClusterGeneration place, Func<TimeSpan> pause, CancellationToken stop)
     {
         if (place.Founder) session.FormCluster();
         for (var tries = 0; !session.IsIn; tries++)
@@ -31,7 +36,7 @@ internal sealed class ClusterJoiner(
             if (!place.Founder)
             {
                 var reached = await AskAsync(place.Number, stop);
-                var step = await LookAsync(place.Number, pulse, reached, stop);
+                var step = await LookAsync(place.Number, pause(), reached, stop);
                 if (step == ClusterJoinStep.Follow) return ("a new management cluster was formed in the meantime", null);
                 if (step == ClusterJoinStep.Begin)
                     return (
@@ -56,12 +61,13 @@ internal sealed class ClusterJoiner(
         return reachable;
     }
 
-    private async Task<ClusterJoinStep> LookAsync(long generation, TimeSpan pulse, IReadOnlySet<MemberName> reached, CancellationToken stop)
+    private async Task<ClusterJoinStep> LookAsync(long generation, TimeSpan pause, IReadOnlySet<MemberName> reached, CancellationToken stop)
     {
         if (await registry.ReadAsync(stop) is not { } now || session.IsIn) return ClusterJoinStep.Ask;
         var (first, at) = _first ??= (now, Stopwatch.GetTimestamp());
         // After this time, every running member has written two quorum probes.
-        var watched = Stopwatch.GetElapsedTime(at) > pulse * 2 + FastRetry;
+        _longestPause = pause > _longestPause ? pause : _longestPause;
+        var watched = Stopwatch.GetElapsedTime(at) > _longestPause * 2 + FastRetry;
         return ClusterFormationRules.Next(settings.Self, generation, first, now, watched, reached);
     }
 }

@@ -109,7 +109,7 @@ public sealed class ClusterSystemHost : IAsyncDisposable
         {
             await using var session = new ClusterSession(_settings, certificates.Trust, place.Number, boot, _services, _reporter.Log);
             var joiner = new ClusterJoiner(_settings, session, certificates.Trust, _registry, _reporter);
-            (var why, next) = await joiner.EnterAsync(place, known.State.Config.Timers.Pulse, _stop.Token);
+            (var why, next) = await joiner.EnterAsync(place, PauseOfProbes, _stop.Token);
             why ??= await new MembershipMonitor(_settings, session, certificates, _registry, _known, _reporter).UntilOverAsync(_stop.Token);
             _reporter.Report(ClusterSystemState.NotJoined(why));
             if (_isLeaving || certificates.WhyOver() is not null) await session.LeaveAsync();
@@ -121,6 +121,8 @@ public sealed class ClusterSystemHost : IAsyncDisposable
         }
         return next;
     }
+
+    private TimeSpan PauseOfProbes() => _known() is { } now ? RestingProbes.LongestPause(now.State, now.View) : TimeSpan.Zero;
 
     /// <summary>Tests the port first, because Akka would log a long error at every attempt.</summary>
     private string? WhyNotListen()

@@ -27,6 +27,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     private readonly Lock _lock = new();
     private readonly Dictionary<MemberName, Note> _heard = [];
     private readonly SharedFindings _findings = new(time);
+    private byte[] _written = [];
 
     /// <summary>The alarms in the other members' recent probes.</summary>
     public IReadOnlyList<AlarmDto> Alarms
@@ -121,7 +122,9 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     }
 
     /// <summary>Encodes this member's probe: its time, followed by its alarms and observations.</summary>
-    public byte[] Write(Instant sent)
+    /// <param name="sent">Its time.</param>
+    /// <param name="onlyIfChanged">The result is empty if the last probe has said the same.</param>
+    public byte[] Write(Instant sent, bool onlyIfChanged = false)
     {
         // Each kind of alarm gets a place before any gets a second.
         var inTurn = own().GroupBy(a => a.Name).SelectMany(kind => kind.Index()).OrderBy(a => a.Index).Select(a => a.Item);
@@ -136,6 +139,9 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         if (UnreachedHere().Select(voter => voter.Value).ToList() is { Count: > 0 } unreached) notes.Add(new Item(Unreached: unreached));
         if (ProxmoxQuorumHere() is { } quorum) notes.Add(new Item(ProxmoxQuorum: quorum));
         var text = notes.Count > 0 ? JsonSerializer.SerializeToUtf8Bytes(notes, ApiContract.Json) : [];
+        if (onlyIfChanged && text.SequenceEqual(_written)) return [];
+
+        _written = text;
         var pulse = new byte[sizeof(long) + text.Length];
         BinaryPrimitives.WriteInt64LittleEndian(pulse, sent.Ticks);
         text.CopyTo(pulse, sizeof(long));

@@ -127,6 +127,9 @@ public sealed record SendQuorumProbe(Instant Sent) : QuorumEffect
 {
     /// <summary>Under which name, see <see cref="Namesakes"/>.</summary>
     public required MemberName As { get; init; }
+
+    /// <summary>The write may be left out, see <see cref="RestingProbes"/>.</summary>
+    public bool MayOnlyRead { get; init; }
 }
 
 /// <summary>

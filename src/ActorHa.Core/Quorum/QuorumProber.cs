@@ -2,7 +2,7 @@ namespace ActorHa.Core;
 
 /// <summary>
 /// Sends quorum probes, to learn whether a majority accepts this member's writes. A probe writes the member's own key in etcd, and returns
-/// the journal's head and the keys of all members. At most one probe is in flight.
+/// the journal's head and the keys of all members. Between two writes, <see cref="RestingProbes"/> only read. At most one is in flight.
 /// </summary>
 internal sealed class QuorumProber(
     DecisionContext context, AppliedJournal journal, JournalReader reader, Majority majority, WatchdogOrderPublisher watchdog)
@@ -14,9 +14,13 @@ internal sealed class QuorumProber(
     private readonly Dictionary<MemberName, string> _namesakeValues = [];
 
     private bool _isInFlight;
+    private bool _isReading;
     private Instant _lastSent;
     private Instant _nextDue = context.View.Started;
     private QuorumProbeSettled? _lastAccepted;
+
+    /// <summary>When the last accepted write was sent; null = a probe has failed since.</summary>
+    private Instant? _wroteAt;
 
     private bool IsMigrating => MigrationOrders.NeedsFastProbes(journal.State, context.View.Self);
 
@@ -26,7 +30,10 @@ internal sealed class QuorumProber(
         _isInFlight = true;
         _lastSent = context.Now;
         _nextDue = context.Now + journal.Timers.Pulse;
-        context.Emit(new SendQuorumProbe(context.Now) { As = ProbeKey() });
+        var key = ProbeKey();
+        var hasJustWritten = context.Now - _wroteAt < RestingProbes.WriteEvery;
+        _isReading = hasJustWritten && key == context.View.Self && RestingProbes.MayRead(journal.State, context.View);
+        context.Emit(new SendQuorumProbe(context.Now) { As = key, MayOnlyRead = _isReading });
     }
 
     public void OnSettled(QuorumProbeSettled probe)
@@ -34,10 +41,17 @@ internal sealed class QuorumProber(
         _isInFlight = false;
         var refusal = probe.Accepted ? "" : probe.Detail;
         context.View = context.View with { Full = probe.Full, NearlyFull = probe.NearlyFull, VotersSay = refusal };
-        if (!probe.Accepted) return;
+        if (!probe.Accepted)
+        {
+            _wroteAt = null;
+            return;
+        }
 
         NoteMajority(probe);
         NoteNamesakes(probe);
+        if (_isReading) return;
+
+        _wroteAt = probe.Sent;
         NoteWriters(probe);
         if (journal.IsTrusted) watchdog.OnProbeAccepted(probe, journal.Head);
     }

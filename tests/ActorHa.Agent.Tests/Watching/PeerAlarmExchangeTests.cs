@@ -32,6 +32,17 @@ public sealed class PeerAlarmExchangeTests
     }
 
     [Fact]
+    public void A_probe_that_may_only_read_still_writes_when_an_alarm_begins_or_ends()
+    {
+        var there = Notes(Other);
+        Assert.NotEmpty(there.Write(new Instant(1), onlyIfChanged: true));
+        Assert.Empty(there.Write(new Instant(2), onlyIfChanged: true));
+        Assert.NotEmpty(there.Write(new Instant(3)));
+        _trouble.Clear();
+        Assert.NotEmpty(there.Write(new Instant(4), onlyIfChanged: true));
+    }
+
+    [Fact]
     public void A_lasting_alarm_that_only_one_member_sees_makes_the_others_unhealthy_too()
     {
         AlarmDto[] onlyThere =

@@ -140,6 +140,15 @@ public abstract class JournalStoreContract : IAsyncLifetime
     }
 
     [ContractFact]
+    public async Task A_pulse_without_a_payload_reads_the_others_and_writes_nothing()
+    {
+        await First.PulseAsync(new MemberName("applejack"), Bytes("beat"), Patience, default);
+        var read = await Second.PulseAsync(new MemberName("witness"), ReadOnlyMemory<byte>.Empty, Patience, default);
+        Assert.True(read.Accepted, read.Detail);
+        Assert.Equal(["applejack"], read.Pulses.Keys.Select(member => member.Value));
+    }
+
+    [ContractFact]
     public async Task A_pulse_is_accepted_and_leaves_the_journal_alone()
     {
         var pulse = await First.PulseAsync(new MemberName("applejack"), Bytes("beat"), Patience, default);

@@ -264,13 +264,14 @@ public sealed class SimJournal(WorldModel world)
         return entry < (_strange[member.Number] ?? int.MaxValue) || _entries[entry].Entry.Who == member.Name ? bytes : Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(bytes).Replace("\"event\":\"", "\"event\":\"newer-", StringComparison.Ordinal));
     }
 
-    /// <summary>Writes the pulse key.</summary>
+    /// <summary>Writes the pulse key. A probe that only reads needs neither room nor a disk.</summary>
     internal void Pulse(SimMember member, SendQuorumProbe pulse) => Call(member, life =>
     {
-        var (sync, serves) = (Sync(), Serves(member) && !_losesWrites[member.Number]);
-        var isRefused = serves && Room.IsFull;
+        var writes = !pulse.MayOnlyRead;
+        var (sync, serves) = (writes ? Sync() : TimeSpan.Zero, Serves(member) && !(writes && _losesWrites[member.Number]));
+        var isRefused = serves && writes && Room.IsFull;
         var ok = serves && !isRefused && sync <= Patience;
-        if (ok) _pulses = _pulses.SetItem(pulse.As, $"{pulse.Sent.Ticks}");
+        if (ok && writes) _pulses = _pulses.SetItem(pulse.As, $"{pulse.Sent.Ticks}");
         var answered = ok ? world.Latency() + sync : NoAnswer;
         member.PostLater(life, isRefused ? world.Latency() : answered, member, new QuorumProbeSettled(pulse.Sent, ok, "", Head)
         {

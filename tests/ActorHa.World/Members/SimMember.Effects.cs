@@ -15,7 +15,7 @@ public sealed partial class SimMember
             StoreCheckpoint c => () => Journal.Store(this, c),
             KeepSeenHead k => () => Seen = k.Head,
             SendAppend a => () => Append(a),
-            SendQuorumProbe p => () => Journal.Pulse(this, p),
+            SendQuorumProbe p => () => Journal.Pulse(this, _probe = p),
             StateChanged c => () => Learn(c),
             OrdersChanged { Orders: { KillAll: true } orders } => () => Supervisors.KillAll(orders.Spared),
             OrdersChanged o => () => Obey(o.Orders),

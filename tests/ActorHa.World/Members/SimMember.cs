@@ -20,6 +20,7 @@ public sealed partial class SimMember : ILetterBox
     private bool _hasStoredReports;
     private Instant _busyUntil;
     private Instant _probeAt;
+    private SendQuorumProbe? _probe;
     private BootId? _firstOf;
     private int _runs;
     private long _tickets;
@@ -352,7 +353,8 @@ public sealed partial class SimMember : ILetterBox
         if (rests && engine.NextTurn > Machine.Now && Waited <= View.TooLate) { _turn!.Set(engine.NextTurn.Value - Machine.Now); return; }
         _hasStoredReports = false;
         if (message is AppendSettled { Fate: AppendFate.Committed }) _world.Audit.Appends.Acknowledged(this);
-        if (message is QuorumProbeSettled { Accepted: true, Sent: var sent }) _world.Audit.Appends.Accepted(this, sent);
+        var isOfAWrite = _probe is { MayOnlyRead: false };
+        if (message is QuorumProbeSettled { Accepted: true, Sent: var sent } && isOfAWrite) _world.Audit.Appends.Accepted(this, sent);
         IReadOnlyList<QuorumEffect> effects;
         try
         {

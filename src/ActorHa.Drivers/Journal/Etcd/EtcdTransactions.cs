@@ -91,24 +91,24 @@ internal sealed class EtcdTransactions(string cluster)
 
     /// <summary>
     /// The transaction of a quorum probe: it writes the member's key, and reads the head and all members' keys. Because of the write, etcd
-    /// orders it through Raft, so the head is never stale.
+    /// orders it through Raft, so the head is never stale. Without a payload, it is a linearizable read.
     /// </summary>
-    public TxnRequest Pulse(MemberName member, ReadOnlyMemory<byte> payload) => new()
+    public TxnRequest Pulse(MemberName member, ReadOnlyMemory<byte> payload)
     {
-        Success =
-        {
-            new RequestOp { RequestPut = new PutRequest { Key = PulseKey(member), Value = UnsafeByteOperations.UnsafeWrap(payload) } },
-            new RequestOp { RequestRange = new RangeRequest { Key = HeadKey } },
-            new RequestOp { RequestRange = new RangeRequest { Key = PulseKey(new("")), RangeEnd = _pulsesEnd } },
-        },
-    };
+        var probe = new TxnRequest();
+        var put = new PutRequest { Key = PulseKey(member), Value = UnsafeByteOperations.UnsafeWrap(payload) };
+        if (!payload.IsEmpty) probe.Success.Add(new RequestOp { RequestPut = put });
+        probe.Success.Add(new RequestOp { RequestRange = new RangeRequest { Key = HeadKey } });
+        probe.Success.Add(new RequestOp { RequestRange = new RangeRequest { Key = PulseKey(new("")), RangeEnd = _pulsesEnd } });
+        return probe;
+    }
 
     /// <summary>Head in the answer to <see cref="Pulse"/>; null = absent, or it cannot be read: the write counts all the same.</summary>
     public static JournalHead? PulseHead(TxnResponse answer)
     {
         try
         {
-            return answer.Responses is [_, { ResponseRange: { } range }, ..] ? Head(range) : null;
+            return answer.Responses is [.., { ResponseRange: { } range }, _] ? Head(range) : null;
         }
         catch (FormatException)
         {
@@ -120,7 +120,7 @@ internal sealed class EtcdTransactions(string cluster)
     public IReadOnlyDictionary<MemberName, ReadOnlyMemory<byte>> Pulses(TxnResponse answer)
     {
         var before = PulseKey(new("")).Length;
-        var keys = answer.Responses is [_, _, { ResponseRange: { } range }] ? range.Kvs : [];
+        var keys = answer.Responses is [.., { ResponseRange: { } range }] ? range.Kvs : [];
         return keys.ToDictionary(kv => new MemberName(kv.Key.ToStringUtf8()[before..]), kv => kv.Value.Memory);
     }
 
