@@ -28,8 +28,13 @@ public sealed class GuestCommandTests : IAsyncLifetime
     private readonly List<ListedGuestDto> guests = [Managed("mail", "101"), Managed("lists", "102")];
     private FakeAgent agent = null!;
 
-    private ApplyConfigCommand Applied =>
-        JsonSerializer.Deserialize<ApplyConfigCommand>(agent.Heard.Single(h => h.Request == "POST /config/apply").Body, ApiContract.Json)!;
+    private List<ApplyConfigCommand> Applications =>
+    [
+        .. agent.Heard.Where(heard => heard.Request == "POST /config/apply")
+            .Select(heard => JsonSerializer.Deserialize<ApplyConfigCommand>(heard.Body, ApiContract.Json)!),
+    ];
+
+    private ApplyConfigCommand Applied => Applications.Single();
 
     private ClusterConfig AppliedConfig => ClusterConfigReader.Parse(Applied.Text).Whole();
 
@@ -211,6 +216,64 @@ public sealed class GuestCommandTests : IAsyncLifetime
         var (code, text, _) = await Run.Plain(agent, "vm", "set", "lists", "priority=200", "hosts=rainbowdash,applejack", "after=");
         Assert.Equal((ExitCodes.Ok, true), (code, text.Contains("vms.lists.priority: 100 → 200")));
         Assert.True(AppliedConfig.Vms[new("lists")] is { Priority: 200, Hosts.Length: 2, After.IsEmpty: true });
+    }
+
+    [Theory]
+    [InlineData("vm set lists priority=200", "priority = 200")]
+    [InlineData("config set policies.max-fences=2", "max-fences = 2")]
+    [InlineData("vm ignore web", "proxmox/105/new")]
+    [InlineData("vm release lists", "proxmox/102")]
+    [InlineData("vm add web --yes", "105")]
+    public async Task An_edit_is_repeated_on_a_configuration_that_has_come_first(string command, string written)
+    {
+        Vm("105", "web");
+        OthersComeFirst(times: 3);
+        var (code, _, error) = await Run.Plain(agent, command.Split(' '));
+        Assert.Equal((ExitCodes.Ok, ""), (code, error));
+        Assert.Equal(4, Applications.Count);
+        Assert.Contains("# change 10", Applications[^1].Text);
+        Assert.Contains(written, Applications[^1].Text);
+    }
+
+    [Fact]
+    public async Task An_edit_that_always_comes_too_late_is_refused_in_the_end()
+    {
+        OthersComeFirst(times: 1000);
+        var (code, _, error) = await Run.Plain(agent, "vm", "set", "lists", "priority=200");
+        Assert.Equal((ExitCodes.Bad, 50), (code, Applications.Count));
+        Assert.Single(error.Split('\n'), line => line.Contains("another came first"));
+    }
+
+    [Fact]
+    public async Task An_edit_that_a_person_has_confirmed_is_not_repeated()
+    {
+        Vm("105", "web");
+        files["proxmox/105/new"] = files["proxmox/105/new"] with { Warnings = ["web would not fail over"] };
+        OthersComeFirst(times: 1);
+        var (code, _, error) = await new Run { Person = true, Typed = "y\n" }.Of(["vm", "add", "web", "--socket", agent.Socket]);
+        Assert.Equal((ExitCodes.Bad, 1), (code, Applications.Count));
+        Assert.Contains("another came first", error);
+    }
+
+    [Fact]
+    public async Task An_edit_that_is_refused_for_another_reason_is_not_repeated()
+    {
+        agent.Answers["POST /config/apply"] = new CommandResult(false, "applejack is being fenced: wait");
+        Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "vm", "set", "lists", "priority=200")).Code);
+        Assert.Single(Applications);
+    }
+
+    /// <summary>So many applications are refused, each because another configuration has just been applied.</summary>
+    private void OthersComeFirst(int times)
+    {
+        var number = 7;
+        agent.Answers["POST /config/apply"] = (Func<HttpContext, Task>)(context =>
+        {
+            if (times-- <= 0) return context.Response.WriteAsJsonAsync(new CommandResult(true, "applied", 9), ApiContract.Json);
+            number++;
+            agent.Answers["GET /config"] = new ConfigDto(number, "", $"{Config}# change {number}\n");
+            return context.Response.WriteAsJsonAsync(new CommandResult(false, "another came first"), ApiContract.Json);
+        });
     }
 
     [Theory]

@@ -28,6 +28,8 @@ internal sealed class UnattendedOperatorSession(GuestAddApi api, string operator
 
     public string Operator => operatorName.Length > 0 ? operatorName : Environment.UserName;
 
+    public bool HasAsked => false;
+
     public Task<ConfigDto> GetConfigAsync() => CallAsync(() => Task.FromResult(api.Config()));
 
     public Task<StatusDto> GetStatusAsync() => CallAsync(() => Task.FromResult(api.Status()));

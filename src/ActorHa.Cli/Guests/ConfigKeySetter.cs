@@ -17,15 +17,14 @@ internal static class ConfigKeySetter
             Arity = ArgumentArity.OneOrMore,
         };
         var set = new Command("set", "Change timers, policies, a watchdog's feed-for or the accepted risks") { settings };
-        act(set, async (call, parsed) =>
+        act(set, (call, parsed) => CurrentConfig.EditAsync(new TerminalOperatorSession(call), current =>
         {
-            var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
             if (!parsed.GetRequiredValue(settings).All(setting => MayBeSet(setting, current.Config)))
                 throw new BadRequestException(
                     "only timers, policies, accepted-risks, a watchdog's feed-for and takeover-within, and a VM's stop-grace and "
                     + "wait-for-host can be set: use actorha vm set, or config edit");
-            return await ApplyAsync(current, parsed.GetRequiredValue(settings), ConfigEdits.SetKey);
-        });
+            return ApplyAsync(current, parsed.GetRequiredValue(settings), ConfigEdits.SetKey);
+        }));
         return set;
     }
 

@@ -29,11 +29,14 @@ internal static class GuestCommands
 
         var (released, yes) = (Several(ArgumentArity.OneOrMore), Yes());
         var release = new Command("release", "Give VMs back to their hypervisors, still running, and ignore them") { released, yes };
-        act(release, (call, parsed) => ReleaseAsync(call, parsed.GetRequiredValue(released), parsed.GetValue(yes)));
+        act(release, (call, parsed) => CurrentConfig.EditAsync(
+            new TerminalOperatorSession(call, parsed.GetValue(yes)),
+            current => ReleaseAsync(call, current, parsed.GetRequiredValue(released))));
 
         var ignored = Several(ArgumentArity.OneOrMore);
         var ignore = new Command("ignore", "Accept that guests stay unmanaged, and stop warning of them") { ignored };
-        act(ignore, (call, parsed) => IgnoreAsync(call, parsed.GetRequiredValue(ignored)));
+        act(ignore, (call, parsed) => CurrentConfig.EditAsync(
+            new TerminalOperatorSession(call), current => IgnoreAsync(call, current, parsed.GetRequiredValue(ignored))));
 
         var vm = new Argument<string>("VM") { Description = "VM name" };
         var settings = new Argument<string[]>("KEY=VALUE")
@@ -42,7 +45,9 @@ internal static class GuestCommands
             Arity = ArgumentArity.OneOrMore,
         };
         var set = new Command("set", "Change keys of a VM's configuration") { vm, settings };
-        act(set, (call, parsed) => SetAsync(call, parsed.GetRequiredValue(vm), parsed.GetRequiredValue(settings)));
+        act(set, (call, parsed) => CurrentConfig.EditAsync(
+            new TerminalOperatorSession(call),
+            current => SetAsync(call, current, parsed.GetRequiredValue(vm), parsed.GetRequiredValue(settings))));
         return [list, add, release, ignore, set];
 
         static Argument<string[]> Several(ArgumentArity arity) => new(Guests) { Description = "As in actorha vm list", Arity = arity };
@@ -53,13 +58,12 @@ internal static class GuestCommands
     private static async Task<int> AddAsync(CommandContext call, string[] words, bool yes) =>
         ExitCodes.Of(await new AddGuestsOperation(new TerminalOperatorSession(call, yes)).RunAsync(words));
 
-    private static async Task<int> ReleaseAsync(CommandContext call, string[] words, bool yes)
+    private static async Task<int> ReleaseAsync(CommandContext call, CurrentConfig current, string[] words)
     {
-        var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
         var guests = GuestLookup.Named(await GuestList.GetAsync(call), words, managed: true);
         if (guests.Find(guest => !guest.Managed) is { } other) return await call.RefuseAsync(new(false, $"{other.Name} is not managed"));
-        foreach (var bare in guests.Where(guest => !yes && !Core.DriverCapabilities.Of(guest.Driver).HasOtherStarters))
-            if (!call.Terminal.Confirm($"{bare.Name} has no hypervisor that could start it again. Release it?")) return ExitCodes.Bad;
+        foreach (var bare in guests.Where(guest => !Core.DriverCapabilities.Of(guest.Driver).HasOtherStarters))
+            if (!current.Session.Confirm($"{bare.Name} has no hypervisor that could start it again. Release it?")) return ExitCodes.Bad;
         var names = guests.ConvertAll(guest => guest.Name);
         var text = ConfigEdits.SetIgnored(
             ConfigEdits.RemoveVms(current.Text, names), current.Config.Ignored.Union(guests.Select(g => g.Key)));
@@ -84,9 +88,8 @@ internal static class GuestCommands
         }
     }
 
-    private static async Task<int> IgnoreAsync(CommandContext call, string[] words)
+    private static async Task<int> IgnoreAsync(CommandContext call, CurrentConfig current, string[] words)
     {
-        var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
         var guests = GuestLookup.Named(await GuestList.GetAsync(call), words, managed: false);
         if (guests.Find(guest => guest.Managed) is { } managed)
             return await call.RefuseAsync(new(false, $"{managed.Name} is managed: actorha vm release {managed.Name} gives it back"));
@@ -94,9 +97,8 @@ internal static class GuestCommands
         return ExitCodes.Of(await current.ReplaceAsync(text));
     }
 
-    private static async Task<int> SetAsync(CommandContext call, string word, string[] settings)
+    private static async Task<int> SetAsync(CommandContext call, CurrentConfig current, string word, string[] settings)
     {
-        var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
         var guest = GuestLookup.Named(await GuestList.GetAsync(call), [word], managed: true)[0];
         if (!guest.Managed) return await call.RefuseAsync(new(false, $"{guest.Name} is not managed: run actorha vm add first"));
         return await ConfigKeySetter.ApplyAsync(

@@ -15,6 +15,8 @@ internal sealed class TerminalOperatorSession(CommandContext call, bool yes = fa
 
     public string Operator => call.Terminal.Operator;
 
+    public bool HasAsked { get; private set; }
+
     public Task<ConfigDto> GetConfigAsync() => call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel);
 
     public Task<StatusDto> GetStatusAsync() => call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
@@ -33,9 +35,19 @@ internal sealed class TerminalOperatorSession(CommandContext call, bool yes = fa
 
     public void PrintError(string line) => call.Terminal.Error.WriteLine(line);
 
-    public bool Confirm(string question) => yes || call.Terminal.Confirm(question);
+    public bool Confirm(string question) => yes || Ask(question);
 
-    public bool AcceptsLoss(string question) => Answers.Asks && call.Terminal.Confirm(question);
+    public bool AcceptsLoss(string question) => Answers.Asks && Ask(question);
 
-    public string OfferClearMmp(string text, ClusterConfig config) => ClearMmpPrompt.Offer(text, config, Answers, Print);
+    public string OfferClearMmp(string text, ClusterConfig config)
+    {
+        HasAsked |= Answers.Asks;
+        return ClearMmpPrompt.Offer(text, config, Answers, Print);
+    }
+
+    private bool Ask(string question)
+    {
+        HasAsked = true;
+        return call.Terminal.Confirm(question);
+    }
 }

@@ -26,12 +26,15 @@ internal sealed class AddGuestsOperation(IOperatorSession session)
     /// <summary>Adds the guests that these words name; without words, all that are not ignored.</summary>
     public async Task<ConfigChangeOutcome> RunAsync(IReadOnlyList<string> words)
     {
-        var all = await AwaitGuestsAsync(words);
-        var current = await CurrentConfig.GetAsync(session);
-        var wanted = words.Count > 0
-            ? GuestLookup.Named(all, words, managed: false)
-            : [.. all.Where(guest => guest is { Managed: false, Protection: GuestProtection.Unprotected })];
-        return await AddAsync(current, all, wanted, session.GetFilesAsync);
+        if (words.Count > 0) await AwaitGuestsAsync(words);
+        return await CurrentConfig.EditAsync(session, async current =>
+        {
+            var all = await session.GetGuestsAsync();
+            var wanted = words.Count > 0
+                ? GuestLookup.Named(all, words, managed: false)
+                : [.. all.Where(guest => guest is { Managed: false, Protection: GuestProtection.Unprotected })];
+            return await AddAsync(current, all, wanted, session.GetFilesAsync);
+        });
     }
 
     /// <summary>Adds the wanted ones among all guests.</summary>
@@ -39,6 +42,8 @@ internal sealed class AddGuestsOperation(IOperatorSession session)
         CurrentConfig current, IEnumerable<ListedGuestDto> all, List<ListedGuestDto> wanted,
         Func<ListedGuestDto, Task<GuestFilesDto>> files)
     {
+        _warnings.Clear();
+        _hasRefused = false;
         using var import = new GuestImport(current.Config);
         var taken = all.Where(guest => guest.Managed).DistinctBy(g => (g.Driver, g.Id)).ToDictionary(g => (g.Driver, g.Id), g => g.Name);
         foreach (var guest in wanted)
@@ -55,13 +60,13 @@ internal sealed class AddGuestsOperation(IOperatorSession session)
         return outcome == ConfigChangeOutcome.Done && _hasRefused ? ConfigChangeOutcome.Refused : outcome;
     }
 
-    /// <summary>Lists all guests, once the named ones are among them or their time is up.</summary>
-    private async Task<IReadOnlyList<ListedGuestDto>> AwaitGuestsAsync(IReadOnlyList<string> words)
+    /// <summary>Waits until the named guests are listed, or their time is up.</summary>
+    private async Task AwaitGuestsAsync(IReadOnlyList<string> words)
     {
         for (var waited = TimeSpan.Zero; ; waited += Pause)
         {
             var all = await session.GetGuestsAsync();
-            if (GuestLookup.Unknown(all, words) is not [var missing, ..] || waited >= ListedWithin) return all;
+            if (GuestLookup.Unknown(all, words) is not [var missing, ..] || waited >= ListedWithin) return;
             if (waited == TimeSpan.Zero)
                 session.PrintError(PlainText.Of($"waiting up to {ListedWithin.TotalSeconds:0} s for a host to list {missing}"));
             await session.DelayAsync(Pause);

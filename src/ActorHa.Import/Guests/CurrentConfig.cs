@@ -7,6 +7,32 @@ namespace ActorHa.Import;
 /// <summary>The configuration in force, for a command that changes a part of it.</summary>
 internal sealed record CurrentConfig(IOperatorSession Session, long Number, string Text, ClusterConfig Config)
 {
+    /// <summary>Each round has a winner, so this many edits that begin together all succeed.</summary>
+    private const int MaxAttempts = 50;
+
+    /// <summary>A member learns of another member's entry well within this time.</summary>
+    private static readonly TimeSpan LearnedWithin = TimeSpan.FromMilliseconds(250);
+
+    private bool _mayBeRepeated;
+
+    /// <summary>The edit was refused, without a message, and is to be repeated on a newer configuration.</summary>
+    private bool _isToBeRepeated;
+
+    /// <summary>
+    /// Runs an edit that ends in <see cref="ReplaceAsync"/>. If another configuration has come first, the edit runs again on that one, with
+    /// all its checks. It does not if a person has answered a question, because that answer was about the older configuration.
+    /// </summary>
+    public static async Task<T> EditAsync<T>(IOperatorSession session, Func<CurrentConfig, Task<T>> edit)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var current = await GetAsync(session);
+            current._mayBeRepeated = attempt < MaxAttempts;
+            var result = await edit(current);
+            if (!current._isToBeRepeated) return result;
+        }
+    }
+
     /// <exception cref="InvalidChangeException">There is no configuration, or this version cannot read it.</exception>
     public static async Task<CurrentConfig> GetAsync(IOperatorSession session)
     {
@@ -32,12 +58,19 @@ internal sealed record CurrentConfig(IOperatorSession Session, long Number, stri
         var result = await Session.ApplyAsync(complete?.Invoke(command) ?? command);
         if (!result.Accepted)
         {
-            Session.PrintError(CommandResultText.Refused(result));
+            _isToBeRepeated = _mayBeRepeated && !Session.HasAsked && await HasBeenReplacedAsync(result);
+            if (!_isToBeRepeated) Session.PrintError(CommandResultText.Refused(result));
             return ConfigChangeOutcome.Refused;
         }
 
         foreach (var change in changes) Session.Print(PlainText.Of(change));
         Session.Print(CommandResultText.Accepted(result));
         return ConfigChangeOutcome.Done;
+    }
+
+    private async Task<bool> HasBeenReplacedAsync(CommandResult refusal)
+    {
+        if (refusal.DecidedBy is not null) await Session.DelayAsync(LearnedWithin);
+        return (await Session.GetConfigAsync()).Number != Number;
     }
 }

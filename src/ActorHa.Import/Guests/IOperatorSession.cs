@@ -12,6 +12,9 @@ internal interface IOperatorSession
     /// <summary>The name that the journal records for the change.</summary>
     string Operator { get; }
 
+    /// <summary>Whether a person has been asked a question in this session.</summary>
+    bool HasAsked { get; }
+
     Task<ConfigDto> GetConfigAsync();
 
     Task<StatusDto> GetStatusAsync();
