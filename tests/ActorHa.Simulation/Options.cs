@@ -24,6 +24,7 @@ public sealed class Options
           --triples N                     two faults at two steps, N of them
           --directed [PART] [--story]     run the directed scenarios (those with PART in their names), and print them; with --world
                                           a finding about the journal alone ends no run, as in the search for a mutant
+          --cost [N…]                     the entries, processor time and allocations of a failover of N guests; 20 and 200 by default
           --mutants [NAME…]               remove rules one by one: each removal must be found (ops/simulate builds them);
                                           with --seeds N by so many seeds alone, without the directed scenarios
         A finding is reduced to fewer faults and printed; on a reference site as a file for --story. The exit code is then 1.
@@ -34,7 +35,7 @@ public sealed class Options
     private static readonly string[] Known =
     [
         "story", "seeds", "from", "noise", "seed", "for", "pairs", "pair", "sample", "triples", "mutants", "hunt", "directed", "world",
-        "fault", "vms", "hosts", "jobs", "json", "repository", "rewrite", "everyday", "reference",
+        "fault", "vms", "hosts", "jobs", "json", "repository", "rewrite", "everyday", "reference", "cost",
     ];
 
     /// <summary>Reads it.</summary>
@@ -78,9 +79,15 @@ public sealed class Options
 
     /// <summary>The number that follows it.</summary>
     /// <exception cref="ArgumentException">It is none.</exception>
-    public int Number(string name, int otherwise) => !Has(name) ? otherwise
-        : int.TryParse(Text(name), NumberStyles.None, CultureInfo.InvariantCulture, out var n) ? n
-        : throw new ArgumentException($"--{name} needs a number, found \"{Text(name)}\"");
+    public int Number(string name, int otherwise) => Has(name) ? Parse(name, Text(name)) : otherwise;
+
+    /// <summary>All numbers that follow it.</summary>
+    /// <exception cref="ArgumentException">One is none.</exception>
+    public IReadOnlyList<int> Numbers(string name) => [.. All(name).Select(text => Parse(name, text))];
+
+    private static int Parse(string name, string? text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n)
+        ? n
+        : throw new ArgumentException($"--{name} needs a number, found \"{text}\"");
 
     /// <summary>The time that follows it: 90s, 5m, 2h.</summary>
     /// <exception cref="ArgumentException">It is none.</exception>

@@ -14,6 +14,7 @@ try
         _ when options.Has("seed") => Reports.OneSeed(options),
         _ when options.Text("story") is { } name => Reports.Story(name),
         _ when options.Has("rewrite") => ScenarioRewrite.Play(options.Repository),
+        _ when options.Has("cost") => FailoverCost.Print(options),
         _ when options.Has("hunt") => Hunt.Play(options),
         _ when options.Has("mutants") => Mutants.Play(options),
         _ when options.Has("seeds") => Reports.Many(options, Seeds(options.Number("from", 1)).Take(options.Number("seeds", 0)), options.Has("noise")),

@@ -90,10 +90,11 @@ internal sealed class RecoveryAudit(WorldModel world) : GuaranteeAudit(world, "I
     /// <summary>The last memory that a more important VM could use is not given away while that one is being tried again.</summary>
     private void CheckPriorities(ClusterState before, ClusterState after, VmAssigned taken)
     {
+        var priority = before.Config.Vms[taken.Vm].Priority;
         foreach (var (vm, config) in before.Config.Vms)
         {
+            if (config.Priority <= priority || !config.Failover) continue;
             var state = before.Vm(vm);
-            if (config.Priority <= before.Config.Vms[taken.Vm].Priority || !config.Failover) continue;
             if (!state.Wanted || before.IsOwned(vm) || !state.GaveUpOn.Contains(taken.Host)) continue;
             if (!DiskContents.AreNewestOn(World, vm, World.Member(taken.Host))) continue;
             if (!Fits(before, taken.Host, config) || before.Config.Hosts.Keys.Any(host => Fits(after, host, config))) continue;
