@@ -35,6 +35,8 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies p
     /// <summary>True while the engine has VM reports that it has not yet run on. A <see cref="ReportsStored"/> has been sent.</summary>
     private bool _hasStoredReports;
 
+    private IReadOnlyList<Refusal> _loggedRefusals = [];
+
     /// <inheritdoc/>
     protected override void PreStart() => After(TimeSpan.Zero, new DecisionTick());
 
@@ -141,9 +143,11 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies p
         execute();
     }
 
+    /// <summary>Logs only the new ones. While many VMs wait for their starts, each start changes the list.</summary>
     private void LogRefusals(RefusalsChanged changed)
     {
-        foreach (var refusal in changed.Refusals) QuorumLog.Refusal(log, refusal.Subject, refusal.Because);
+        foreach (var refusal in changed.Refusals.Except(_loggedRefusals)) QuorumLog.Refusal(log, refusal.Subject, refusal.Because);
+        _loggedRefusals = changed.Refusals;
     }
 
     private void BeginAppend(SendAppend append)

@@ -30,8 +30,6 @@ public sealed class VmSupervisorActor(
     /// <summary>The status that was logged last.</summary>
     private (VmCondition Condition, string Detail, int Pid)? _logged;
 
-    private VmOrdered? _lastOrder;
-
     /// <summary>Ends the replication step that was begun last.</summary>
     private Action? _stopReplicating;
 
@@ -53,9 +51,9 @@ public sealed class VmSupervisorActor(
         var effects = lifecycle.Receive(message, now, disks);
         Execute(effects);
 
-        if (message is VmOrdered ordered) _lastOrder = ordered;
+        if (message is VmOrdered ordered) handle.NoteRead(ordered);
         var hasNothingToDo = message is VmScanned && effects.Count == 0 && lifecycle.IsAtRest;
-        if (!hasNothingToDo || !handle.TryRelease(_lastOrder)) return;
+        if (!hasNothingToDo || !handle.TryRelease()) return;
         hostWatcher.Tell(new VmSupervisorStopped(vm, Self, handle));
         Stop();
     }

@@ -20,6 +20,11 @@ public sealed class VmSupervisorHandle(Func<VmSupervisorHandle, IActorRef> start
     /// <summary>The newest order that <see cref="_actor"/> was sent.</summary>
     private VmOrdered? _lastOrder;
 
+    /// <summary>The newest order that it has read.</summary>
+    private VmOrdered? _lastRead;
+
+    private bool HasReadLastOrder => ReferenceEquals(_lastRead, _lastOrder);
+
     /// <summary>Returns the supervisor, which is started if there is none.</summary>
     public IActorRef GetOrStart()
     {
@@ -36,25 +41,35 @@ public sealed class VmSupervisorHandle(Func<VmSupervisorHandle, IActorRef> start
         }
     }
 
-    /// <summary>Sends an order. The supervisor does not stop before it has read it.</summary>
+    /// <summary>
+    /// Sends an order, unless the supervisor has it already. One that it has not read is sent again, because a full mailbox may have
+    /// dropped it. The supervisor does not stop before it has read it.
+    /// </summary>
     public void Send(VmOrder order)
     {
         lock (_lock)
         {
+            if (HasReadLastOrder && _lastOrder?.Order == order) return;
             _lastOrder = new VmOrdered(order);
             GetOrStart().Tell(_lastOrder);
         }
     }
 
+    /// <summary>Called by a supervisor for each order.</summary>
+    public void NoteRead(VmOrdered order)
+    {
+        lock (_lock) _lastRead = order;
+    }
+
     /// <summary>Called by a supervisor that has nothing to do. If this returns true, it must process no further message.</summary>
-    /// <param name="lastRead">The newest order that it has read.</param>
-    public bool TryRelease(VmOrdered? lastRead)
+    public bool TryRelease()
     {
         lock (_lock)
         {
-            if (_isInState || !ReferenceEquals(lastRead, _lastOrder)) return false;
+            if (_isInState || !HasReadLastOrder) return false;
             _actor = null;
             _lastOrder = null;
+            _lastRead = null;
             return true;
         }
     }

@@ -83,8 +83,25 @@ public sealed class VmSupervisorActorTests : IDisposable
         var handle = new VmSupervisorHandle(_ => supervisor.Ref);
         handle.Send(VmOrder.Watch(Epoch.None));
         handle.Update(isInState: false);
-        Assert.False(handle.TryRelease(null));
-        Assert.True(handle.TryRelease(await supervisor.NextAsync<VmOrdered>()));
+        Assert.False(handle.TryRelease());
+        handle.NoteRead(await supervisor.NextAsync<VmOrdered>());
+        Assert.True(handle.TryRelease());
+    }
+
+    [Fact]
+    public async Task An_order_is_sent_again_only_until_the_supervisor_has_read_it()
+    {
+        var supervisor = _stage.CreateTestProbe("supervisor");
+        var handle = new VmSupervisorHandle(_ => supervisor.Ref);
+        var watch = VmOrder.Watch(Epoch.None);
+        handle.Send(watch);
+        await supervisor.NextAsync<VmOrdered>();
+        handle.Send(watch);
+        handle.NoteRead(await supervisor.NextAsync<VmOrdered>());
+
+        handle.Send(watch with { });
+        handle.Send(watch with { IsPolled = true });
+        Assert.True((await supervisor.NextAsync<VmOrdered>()).Order.IsPolled);
     }
 
     [Fact]
