@@ -141,20 +141,23 @@ public sealed record ClusterState
     internal bool IsQuarantined(HostState h) => h.Fences >= Config.Policies.MaxFences;
 
     /// <summary>Whether that boot of the host has ended. By rule 5, a proof applies to one boot.</summary>
-    public bool IsOver(MemberName host, Incarnation boot)
-    {
-        var h = Host(host);
-        return boot <= h.Over || boot < h.Joined || boot <= h.Forgotten;
-    }
+    public bool IsOver(MemberName host, Incarnation boot) => IsOver(Host(host), boot);
+
+    private static bool IsOver(HostState h, Incarnation boot) => boot <= h.Over || boot < h.Joined || boot <= h.Forgotten;
 
     /// <summary>Whether the VM has an owner whose boot has not ended. It may then not be assigned to another host.</summary>
-    public bool IsOwned(VmName vm) => Vm(vm).Owner is { } o && !IsOver(o.Host, o.Incarnation);
+    public bool IsOwned(VmName vm) => IsOwned(Vm(vm));
+
+    // The overloads with a VM's state are for code that goes through all VMs, and would otherwise look each one up again.
+    internal bool IsOwned(VmState vm) => vm.Owner is { } o && !IsOver(o.Host, o.Incarnation);
 
     /// <summary>A VM's phase. If its owner's boot has ended, the VM runs nowhere, whatever was recorded for it there.</summary>
-    public VmPhase PhaseOf(VmName vm)
+    public VmPhase PhaseOf(VmName vm) => PhaseOf(Vm(vm));
+
+    internal VmPhase PhaseOf(VmState vm)
     {
-        if (IsOwned(vm)) return Vm(vm).Phase;
-        return Vm(vm).Wanted ? VmPhase.Waiting : VmPhase.Stopped;
+        if (IsOwned(vm)) return vm.Phase;
+        return vm.Wanted ? VmPhase.Waiting : VmPhase.Stopped;
     }
 
     /// <summary>Whether a VM is in service: it runs, its guest has not failed, and its probes answer if it has any.</summary>
@@ -171,8 +174,14 @@ public sealed record ClusterState
     public bool HasProbes(VmName vm) => Config.Vms.GetValueOrDefault(vm)?.Health?.Probes.IsEmpty == false;
 
     /// <summary>Whether <paramref name="host"/> owns the VM in its newest boot.</summary>
-    public bool Owns(MemberName host, VmName vm) =>
-        Vm(vm).Owner is { } o && o.Host == host && o.Incarnation == Host(host).Joined && !IsOver(host, o.Incarnation);
+    public bool Owns(MemberName host, VmName vm) => Owns(host, Vm(vm));
+
+    internal bool Owns(MemberName host, VmState vm)
+    {
+        if (vm.Owner is not { } o || o.Host != host) return false;
+        var h = Host(host);
+        return o.Incarnation == h.Joined && !IsOver(h, o.Incarnation);
+    }
 
     /// <summary>Whether memory that was saved on this host is current. An owner that was lost may have resumed it unrecorded.</summary>
     public bool MayRestore(VmName vm, MemberName host) => Vm(vm).SavedOn == host && (Vm(vm).Owner is null || IsOwned(vm));
@@ -180,8 +189,10 @@ public sealed record ClusterState
     /// <summary>
     /// The VM's open operation; null = none. One on a single host ends with that host's ownership. A migration ends only with a search.
     /// </summary>
-    public VmOperation? OperationOf(VmName vm) =>
-        Vm(vm).Operation is { } operation && (operation.IsMigration || Owns(operation.Host, vm)) ? operation : null;
+    public VmOperation? OperationOf(VmName vm) => OperationOf(Vm(vm));
+
+    internal VmOperation? OperationOf(VmState vm) =>
+        vm.Operation is { } operation && (operation.IsMigration || Owns(operation.Host, vm)) ? operation : null;
 
     /// <summary>Time for the guest's own shutdown: as configured, or as it was until the VM was removed.</summary>
     public TimeSpan StopGraceOf(VmName vm)
@@ -211,7 +222,9 @@ public sealed record ClusterState
     internal bool IsPresentBoot(View v) => v.IsHost && Host(v.Self).Boot == v.Boot;
 
     /// <summary>Whether a stray process may still be running in a boot that has not ended.</summary>
-    public bool HasStray(VmName vm) => Vm(vm).Stray is { } t && !IsOver(t.Host, t.Incarnation);
+    public bool HasStray(VmName vm) => HasStray(Vm(vm));
+
+    internal bool HasStray(VmState vm) => vm.Stray is { } t && !IsOver(t.Host, t.Incarnation);
 
     /// <summary>Applies one entry.</summary>
     public ClusterState Evolve(JournalEntry entry) => Evolve(entry.Events, entry.Index);

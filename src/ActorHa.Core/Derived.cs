@@ -7,8 +7,13 @@ namespace ActorHa.Core;
 /// often and a state changes only with an entry. Nothing is decided here.
 /// </summary>
 /// <remarks>Each cached value is one immutable object that is assigned atomically. At worst, two threads both compute it.</remarks>
-internal sealed class Derived(ClusterState state)
+/// <param name="state">The state.</param>
+/// <param name="earlier">The values of a state that it was made from. Nothing that is taken over may keep that state alive.</param>
+internal sealed class Derived(ClusterState state, Derived? earlier)
 {
+    private DiskTables? _diskTables = earlier?._diskTables;
+    private OfConfig? _ofConfig = earlier?._ofConfig;
+    private ConfiguredVm[]? _configuredVms;
     private string? _hash;
     private KeyValuePair<MemberName, HostState>[]? _hosts;
     private Refusal[]? _blockedStarts;
@@ -28,7 +33,6 @@ internal sealed class Derived(ClusterState state)
     private DiskUsers? _disks;
     private Refusal[]? _failureWarnings;
     private Refusal[]? _affinityWarnings;
-    private VmRelations? _relations;
     private VmName[]? _groupMoved;
     private VmName[]? _outOfOrder;
     private Dictionary<MemberName, long>? _freeMemory;
@@ -64,6 +68,9 @@ internal sealed class Derived(ClusterState state)
     /// <summary>All VMs, in the order of their names.</summary>
     public KeyValuePair<VmName, VmState>[] Vms => _vms ??= [.. state.Vms];
 
+    /// <summary>Configured VMs, in the order of their names.</summary>
+    public ConfiguredVm[] ConfiguredVms => _configuredVms ??= WorkConfiguredVms();
+
     /// <summary>Configured hosts, in the order of their names.</summary>
     public ConfiguredHost[] Configured => _configured ??= [.. state.Config.Hosts.Keys.Select(h => Arming.Work(state, h))];
 
@@ -82,18 +89,18 @@ internal sealed class Derived(ClusterState state)
     public MemberName[] Witnesses => _witnesses ??= [.. state.Config.Witnesses];
 
     /// <summary>VMs that were removed from the configuration, and that their host has not released yet.</summary>
-    public VmName[] Leaving => _leaving ??= [.. state.Vms.Keys.Where(vm => !state.Config.Vms.ContainsKey(vm) && state.IsOwned(vm))];
+    public VmName[] Leaving => _leaving ??= WorkLeaving();
 
     /// <summary>VMs for which a search is open.</summary>
-    public VmName[] Searched => _searched ??= [.. state.Vms.Where(vm => vm.Value.Search is not null).Select(vm => vm.Key)];
+    public VmName[] Searched => _searched ??= NamesOf(vm => vm.Search is not null);
 
     /// <summary>VMs with an open operation.</summary>
-    public VmName[] Operated => _operated ??= [.. state.Vms.Keys.Where(vm => state.OperationOf(vm) is not null)];
+    public VmName[] Operated => _operated ??= NamesOf(vm => state.OperationOf(vm) is not null);
 
     /// <summary>VMs whose guests have failed, and that still run or are being stopped.</summary>
     public KeyValuePair<VmName, VmState>[] FailedGuests => _failedGuests ??= Array.FindAll(Vms, vm =>
         vm.Value.Health?.Failure is { } failure
-        && state.PhaseOf(vm.Key) is VmPhase.Active or VmPhase.Stopping
+        && state.PhaseOf(vm.Value) is VmPhase.Active or VmPhase.Stopping
         && HealthRules.IsMonitored(state.Config.Vms.GetValueOrDefault(vm.Key), failure));
 
     /// <summary>Configured VMs of whose disks the hosts may have different copies.</summary>
@@ -107,19 +114,28 @@ internal sealed class Derived(ClusterState state)
 
     /// <summary>See <see cref="ZfsReplicaHosts.AreFollowed"/>. The most important come first.</summary>
     public VmName[] FollowedReplicas => _followedReplicas ??=
-        [.. state.Config.Vms.Keys.Where(vm => ZfsReplicaHosts.AreFollowed(state, vm))
-            .OrderByDescending(vm => state.Config.Vms[vm].Priority)];
+    [
+        .. from vm in ConfiguredVms
+           where ZfsReplicaHosts.AreFollowed(state, vm.Vm, vm.State, vm.Config)
+           orderby vm.Config.Priority descending
+           select vm.Vm,
+    ];
 
     /// <summary>VMs that their owners are stopping.</summary>
-    public KeyValuePair<VmName, VmState>[] Stopping => _stopping ??= Array.FindAll(Vms, vm => state.PhaseOf(vm.Key) == VmPhase.Stopping);
+    public KeyValuePair<VmName, VmState>[] Stopping => _stopping ??= Array.FindAll(Vms, vm => state.PhaseOf(vm.Value) == VmPhase.Stopping);
 
     /// <summary>Wanted VMs that have an owner, which has ended or has not begun to start them.</summary>
     public KeyValuePair<VmName, VmState>[] Unstarted => _unstarted ??= Array.FindAll(Vms, vm =>
-        vm.Value is { Wanted: true, Owner: not null } && state.PhaseOf(vm.Key) is VmPhase.Waiting or VmPhase.Assigned);
+        vm.Value is { Wanted: true, Owner: not null } && state.PhaseOf(vm.Value) is VmPhase.Waiting or VmPhase.Assigned);
 
     /// <summary>Which VMs may be writing to which disk.</summary>
-    public DiskUsers Disks(View v) =>
-        _disks is { } known && known.Reader == v.DisksOf && ReferenceEquals(known.Described, v.Described) ? known : _disks = new(state, v);
+    public DiskUsers Disks(View v)
+    {
+        if (_disks is { } known && known.Tables.AreFor(v)) return known;
+        var tables = DiskTables.Of(state, v, _diskTables);
+        _diskTables = tables;
+        return _disks = new(state, tables);
+    }
 
     /// <summary>See <see cref="Core.FailureWarnings"/>.</summary>
     public Refusal[] FailureWarnings => _failureWarnings ??= [.. Core.FailureWarnings.Work(state)];
@@ -129,29 +145,32 @@ internal sealed class Derived(ClusterState state)
         _freeMemory ??= state.Config.Hosts.ToDictionary(h => h.Key, h => h.Value.MemoryMb - HostCapacity.MemoryUsed(state, h.Key));
 
     /// <summary>The placement and order rules.</summary>
-    public VmRelations Relations => _relations ??= VmRelations.Of(state.Config.Vms);
+    public VmRelations Relations => FromConfig.Relations;
 
     /// <summary>See <see cref="Core.AffinityWarnings"/>.</summary>
     public Refusal[] AffinityWarnings => _affinityWarnings ??= [.. Core.AffinityWarnings.Work(state)];
 
     /// <summary>VMs that are being moved with their group.</summary>
-    public VmName[] GroupMoved => _groupMoved ??= [.. Vms.Where(vm => vm.Value.GroupMoveFrom is not null).Select(vm => vm.Key)];
+    public VmName[] GroupMoved => _groupMoved ??= NamesOf(vm => vm.GroupMoveFrom is not null);
 
     /// <summary>VMs whose wait for others has timed out.</summary>
-    public VmName[] OutOfOrder => _outOfOrder ??= [.. Vms.Where(vm => vm.Value.IsOutOfOrder).Select(vm => vm.Key)];
+    public VmName[] OutOfOrder => _outOfOrder ??= NamesOf(vm => vm.IsOutOfOrder);
 
     /// <summary>See <see cref="WaitingVms.BlockedStarts"/>.</summary>
     public Refusal[] BlockedStarts => _blockedStarts ??= [.. WaitingVms.BlockedStarts(state)];
 
     /// <summary>Whether <see cref="Placer.Place"/> has any VM to place, wherever it may go.</summary>
-    public bool AnyNeedsHost => _anyHomeless ??= state.Config.Vms.Keys.Any(vm => Placer.NeedsHost(state, vm));
+    public bool AnyNeedsHost => _anyHomeless ??= Array.Exists(ConfiguredVms, vm => Placer.NeedsHost(state, vm.State));
 
     /// <summary>
     /// Whether others can start any VM (<see cref="VmConfig.HasOtherStarters"/>), or could when one was added. Such a VM waits for each
     /// host to look for it, even if its driver has changed since.
     /// </summary>
     public bool AnyOtherStarters => _anyOtherStarters ??=
-        state.Config.Vms.Values.Any(vm => vm.HasOtherStarters) || state.Vms.Values.Any(vm => vm.Added > 0);
+        FromConfig.AnyOtherStarters || Array.Exists(Vms, vm => vm.Value.Added > 0);
+
+    /// <summary>Whether any VM's hypervisor has a quorum of its own.</summary>
+    public bool AnyOwnQuorum => FromConfig.AnyOwnQuorum;
 
     /// <summary>The VMs that a member sees on its host, each with its recorded state.</summary>
     public SeenVm[] Seen(View v) => SeenOn(v).All;
@@ -167,6 +186,11 @@ internal sealed class Derived(ClusterState state)
     public Plan Plan(IReadOnlySet<MemberName> usable) => (_plan is { } p && p.Usable.SetEquals(usable) ? p
         : _plan = new([.. usable], PlanBuilder.Build(state, usable))).Plan;
 
+    private OfConfig FromConfig =>
+        _ofConfig is { } known && ReferenceEquals(known.Source, state.Config.Vms) ? known : _ofConfig = new(state.Config.Vms);
+
+    private VmName[] NamesOf(Func<VmState, bool> isWanted) => [.. Vms.Where(vm => isWanted(vm.Value)).Select(vm => vm.Key)];
+
     private SeenBy SeenOn(View v) =>
         _seen is { } seen && seen.Self == v.Self && ReferenceEquals(seen.Vms, v.Vms) ? seen : _seen = WorkSeen(v);
 
@@ -179,16 +203,31 @@ internal sealed class Derived(ClusterState state)
             Identity = VmIdentity.Of(state, vm.Key),
         })]);
 
+    private ConfiguredVm[] WorkConfiguredVms()
+    {
+        var states = new VmCursor<VmState>(Vms);
+        return Array.ConvertAll(FromConfig.Vms, vm => new ConfiguredVm(vm.Key, states.Find(vm.Key) ?? VmState.New, vm.Value));
+    }
+
+    private VmName[] WorkLeaving()
+    {
+        var configs = new VmCursor<VmConfig>(FromConfig.Vms);
+        return [.. Vms.Where(vm => configs.Find(vm.Key) is null && state.IsOwned(vm.Value)).Select(vm => vm.Key)];
+    }
+
     private SeenBy WorkSeen(View v)
     {
-        SeenVm[] all = [.. v.Vms.Select(vm => Pair(vm.Key, vm.Value))];
-        return new(v.Self, v.Vms, all, [.. all.Where(vm => vm.Owned)]);
-
-        SeenVm Pair(VmName name, VmObservation seen)
+        var states = new VmCursor<VmState>(Vms);
+        var configs = new VmCursor<VmConfig>(FromConfig.Vms);
+        var all = new SeenVm[v.Vms.Count];
+        var count = 0;
+        foreach (var (name, seen) in v.Vms)
         {
-            var (vm, owned) = (state.Vm(name), state.Owns(v.Self, name));
-            return new(name, vm, owned ? AsKnown(vm, seen) : seen, owned) { Config = state.Config.Vms.GetValueOrDefault(name) };
+            var vm = states.Find(name) ?? VmState.New;
+            var owned = state.Owns(v.Self, vm);
+            all[count++] = new(name, vm, owned ? AsKnown(vm, seen) : seen, owned) { Config = configs.Find(name) };
         }
+        return new(v.Self, v.Vms, all, [.. all.Where(vm => vm.Owned)]);
     }
 
     /// <summary>
@@ -197,6 +236,20 @@ internal sealed class Derived(ClusterState state)
     /// </summary>
     private static VmObservation AsKnown(VmState vm, VmObservation seen) =>
         seen.Pid > 0 && seen.Pid == vm.Adopted ? seen with { Epoch = vm.Epoch } : seen;
+
+    /// <summary>What follows from the VMs' configurations alone.</summary>
+    private sealed class OfConfig(ImmutableSortedDictionary<VmName, VmConfig> vms)
+    {
+        public ImmutableSortedDictionary<VmName, VmConfig> Source => vms;
+
+        public KeyValuePair<VmName, VmConfig>[] Vms => field ??= [.. vms];
+
+        public VmRelations Relations => field ??= VmRelations.Of(vms);
+
+        public bool AnyOtherStarters { get; } = vms.Values.Any(vm => vm.HasOtherStarters);
+
+        public bool AnyOwnQuorum { get; } = vms.Values.Any(vm => DriverCapabilities.Of(vm.Driver).HasOwnQuorum);
+    }
 
     private sealed record OthersOf(MemberName Self, ConfiguredHost[] Hosts);
 
@@ -215,7 +268,7 @@ internal struct DerivedCache : IEquatable<DerivedCache>
     /// <summary>
     /// The derived values of this state. A <c>with</c> copy inherits the original's cache, so the cache's owner is checked.
     /// </summary>
-    public Derived Of(ClusterState s) => _derived is { } d && ReferenceEquals(d.State, s) ? d : _derived = new Derived(s);
+    public Derived Of(ClusterState s) => _derived is { } d && ReferenceEquals(d.State, s) ? d : _derived = new Derived(s, _derived);
 
     /// <inheritdoc/>
     public readonly bool Equals(DerivedCache other) => true;
@@ -238,6 +291,27 @@ internal readonly record struct ConfiguredHost(MemberName Host, HostState State)
 
     /// <summary>See <see cref="Arming.WhyNot"/>.</summary>
     public required string Unarmed { get; init; }
+}
+
+/// <summary>A configured VM and what is known of it.</summary>
+internal readonly record struct ConfiguredVm(VmName Vm, VmState State, VmConfig Config);
+
+/// <summary>Finds VMs in a list that is sorted by name, all in one pass. They must be asked for in that order.</summary>
+internal sealed class VmCursor<T>(KeyValuePair<VmName, T>[] sorted) where T : class
+{
+    private int _next;
+
+    /// <summary>The VM's value; null if the list has none.</summary>
+    public T? Find(VmName vm)
+    {
+        for (; _next < sorted.Length; _next++)
+        {
+            var order = sorted[_next].Key.CompareTo(vm);
+            if (order > 0) return null;
+            if (order == 0) return sorted[_next++].Value;
+        }
+        return null;
+    }
 }
 
 /// <summary>A VM as it is known and as it is seen on this host.</summary>

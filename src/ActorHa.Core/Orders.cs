@@ -44,11 +44,12 @@ public sealed record Orders(
     {
         var orders = ImmutableSortedDictionary.CreateBuilder<VmName, VmOrder>();
         if (!v.IsHost) return orders.ToImmutable();
-        foreach (var (vm, state) in s.Vms)
+        foreach (var (vm, state) in s.Derived.Vms)
         {
-            var operation = s.OperationOf(vm);
-            var move = s.Owns(v.Self, vm) && state is { MoveTo: not null, Active: true } ? state.Move : null;
-            var restart = s.Owns(v.Self, vm) && state.Active ? state.Health?.Restart : null;
+            var operation = s.OperationOf(state);
+            var runsHere = state.Active && s.Owns(v.Self, state);
+            var move = runsHere && state.MoveTo is not null ? state.Move : null;
+            var restart = runsHere ? state.Health?.Restart : null;
             long?[] scanRequests = [state.Search?.Index, operation?.Index, move?.Index, restart?.Index];
             var awaitsOperation = operation is { IsEnding: true } || operation?.Involves(s, v.Self) == true;
             orders[vm] = OrderFor(s, v, vm, state) with
@@ -76,7 +77,7 @@ public sealed record Orders(
     private static VmOrder OrderFor(ClusterState s, View v, VmName vm, VmState state)
     {
         var watch = VmOrder.Watch(state.Epoch);
-        var stopping = state.Stop is { } stop && s.Owns(v.Self, vm) && Mine(v, stop.Run, stop.Index)
+        var stopping = state.Stop is { } stop && s.Owns(v.Self, state) && Mine(v, stop.Run, stop.Index)
             ? new VmOrder(VmMode.Stop, state.Epoch, stop.Index, "", s.StopGraceOf(vm)) { MayKill = PlannedStops.MayKill(s, vm) }
             : null;
         // The only stop that is recorded in maintenance drains a VM that has ended, on a host that is being shut down.
@@ -84,11 +85,12 @@ public sealed record Orders(
         var stray = state.Stray;
         if (stray?.Host == v.Self && Mine(v, stray.Run, stray.Index))
             return new(VmMode.StopStray, state.Epoch, stray.Index, "", TimeSpan.Zero);
-        if (!s.Owns(v.Self, vm)) return watch;
+        if (!s.Owns(v.Self, state)) return watch;
         if (stopping is not null) return stopping;
         // A host with a fence pending starts nothing.
-        if (s.Config.Vms.GetValueOrDefault(vm) is not { } config || s.Host(v.Self).IsClosed) return watch;
+        if (s.Host(v.Self).IsClosed) return watch;
         if (state.Start is not { } start || !Mine(v, start.Run, start.Index)) return watch;
+        if (s.Config.Vms.GetValueOrDefault(vm) is not { } config) return watch;
         var order = new VmOrder(VmMode.Start, state.Epoch, start.Index, config.Definition, s.ShutdownTimeOf(vm)) { Driver = config.Driver };
         if (state.Active) return order;
         // A configuration that came after the permission may have given it another VM's disk.

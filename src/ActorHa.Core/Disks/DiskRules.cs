@@ -47,8 +47,8 @@ internal static class DiskRules
         // After a restore, the guests that run have yet to be reported.
         if (HostReports.Awaited(s) is not null) return null;
         // One that was released has its alarm from placement.
-        foreach (var (vm, _) in s.Derived.Unstarted)
-            if ((DiskAccess.WhyWaitForAPerson(s, vm) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why)
+        foreach (var (vm, state) in s.Derived.Unstarted)
+            if ((DiskAccess.WhyWaitForAPerson(s, vm, state) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why)
                 no.Alarm(AlarmKind.VmDisks, vm.Value, $"{vm} {why}");
         return null;
     }

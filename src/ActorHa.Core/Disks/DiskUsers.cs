@@ -29,64 +29,35 @@ internal sealed record DiskConflict(string Disk, VmName Other, MemberName? Host)
 internal sealed class DiskUsers
 {
     private readonly ClusterState _state;
-    private readonly Dictionary<VmName, DiskSet> _needs = [];
-    private readonly Dictionary<string, List<VmName>> _users = [];
     private readonly ILookup<string, DiskConflict> _unmanaged;
-
-    /// <summary>The VMs that have lost their host, by their disks. Another VM that has waited for one must not get it in between.</summary>
-    private readonly ILookup<string, VmName> _failingOver;
     private readonly KeyValuePair<VmName, VmState>[] _unsettled;
 
     /// <summary>Computes them for one state and one reading of the hypervisors' configurations.</summary>
-    public DiskUsers(ClusterState s, View v)
+    public DiskUsers(ClusterState s, DiskTables tables)
     {
-        (_state, Reader, Described) = (s, v.DisksOf, v.Described);
-        foreach (var (vm, config) in s.Config.Vms) _needs[vm] = v.DisksOf(vm, config).Union(v.Described.GetValueOrDefault(vm)?.Disks);
-        // One disk may have two names.
-        foreach (var (vm, state) in s.Derived.Vms)
-        {
-            if (state.Storage is null) continue;
-            // A VM that runs nowhere does not need the disks of its former definition, which another VM may have by now.
-            var names = Presence.IsAnywhere(s, vm) ? NeededBy(vm).Union(state.Writes) : NeededBy(vm);
-            var identities = VmStorage.IdentitiesOf(state).Where(disk => names.Has(disk.Name));
-            _needs[vm] = NeededBy(vm).Union(DiskIds.Of(identities));
-        }
-        foreach (var (vm, state) in s.Derived.Vms)
-        {
-            if (!Presence.IsAnywhere(s, vm)) continue;
-            foreach (var disk in NeededBy(vm).Union(state.Writes).Names)
-                if (!_users.TryAdd(disk, [vm])) _users[disk].Add(vm);
-        }
-        _failingOver = (
-            from vm in s.Derived.Vms
-            where vm.Value is { Wanted: true, Owner: not null } && !s.IsOwned(vm.Key)
-            from disk in NeededBy(vm.Key).Names
-            select (Disk: disk, Vm: vm.Key)).ToLookup(use => use.Disk, use => use.Vm);
+        (_state, Tables) = (s, tables);
         _unmanaged = (
             from host in s.Config.Hosts.Keys
             from guest in HostInventory.Unmanaged(s, host)
             where guest.IsRunning
             from disk in DisksOf(guest)
             select new DiskConflict(disk, default, host) { Unmanaged = guest }).ToLookup(conflict => conflict.Disk);
-        _unsettled = [.. s.Derived.Vms.Where(vm => vm.Value.Unsettled is not null)];
-        Alarms = [.. _users.SelectMany(users => TwoWriters(users.Key, users.Value)), .. OnOneSharedDrive()];
+        _unsettled = Array.FindAll(s.Derived.Vms, vm => vm.Value.Unsettled is not null);
+        var withSeveralUsers = tables.Users.Where(users => users.Value.Count > 1 || _unmanaged.Contains(users.Key));
+        Alarms = [.. withSeveralUsers.SelectMany(users => TwoWriters(users.Key, users.Value)), .. OnOneSharedDrive()];
     }
 
-    /// <summary>The reader that this was computed with.</summary>
-    public DiskReader Reader { get; }
-
-    /// <summary>The reading that this was computed for.</summary>
-    public ImmutableSortedDictionary<VmName, VmDescription> Described { get; }
+    public DiskTables Tables { get; }
 
     /// <summary>Alarms for disks that two guests were given at the hypervisor.</summary>
     public Refusal[] Alarms { get; }
 
     /// <summary>The disks that the VM's next start would write to.</summary>
-    public DiskSet NeededBy(VmName vm) => _needs.GetValueOrDefault(vm) ?? DiskSet.Empty;
+    public DiskSet NeededBy(VmName vm) => Tables.NeededBy(vm);
 
     /// <summary>Whether an unmanaged guest has a disk that a managed VM needs or uses.</summary>
     public bool HasManagedDisk(HostGuest guest) => DisksOf(guest).Any(disk =>
-        _users.ContainsKey(disk) || _needs.Any(vm => vm.Value.Has(disk) || SharedBy(vm.Key).Has(disk)));
+        Tables.Users.ContainsKey(disk) || Tables.Needs.Any(vm => vm.Value.Has(disk) || Tables.SharedBy(vm.Key).Has(disk)));
 
     /// <summary>The first of those that another VM may write to; null = all are free.</summary>
     public DiskConflict? Conflict(VmName vm) => Conflict(vm, NeededBy(vm));
@@ -95,13 +66,20 @@ internal sealed class DiskUsers
     public DiskConflict? Conflict(VmName vm, DiskSet disks)
     {
         foreach (var disk in disks.Names)
-            foreach (var other in _users.GetValueOrDefault(disk) ?? [])
+            foreach (var other in Tables.Users.GetValueOrDefault(disk) ?? [])
                 if (other != vm) return new(disk, other, HostOf(other));
         foreach (var disk in disks.Names)
-            if (_failingOver.Contains(disk) && !_failingOver[disk].Contains(vm)) return new(disk, _failingOver[disk].First(), Host: null);
+            if (Tables.FailingOver.Contains(disk) && !Tables.FailingOver[disk].Contains(vm))
+                return new(disk, Tables.FailingOver[disk].First(), Host: null);
+        return _unmanaged.Count > 0 ? UnmanagedWriter(vm, disks) : null;
+    }
+
+    private DiskConflict? UnmanagedWriter(VmName vm, DiskSet disks)
+    {
         // A disk counts as shared only if both guests say so.
         return disks.Names.SelectMany(disk => _unmanaged[disk]).FirstOrDefault()
-            ?? SharedBy(vm).Names.SelectMany(disk => _unmanaged[disk]).FirstOrDefault(other => other.Unmanaged!.Disks.Has(other.Disk));
+            ?? Tables.SharedBy(vm).Names.SelectMany(disk => _unmanaged[disk])
+                .FirstOrDefault(other => other.Unmanaged!.Disks.Has(other.Disk));
     }
 
     /// <summary>Why the VM may not start on the disks of its definition; null where it may.</summary>
@@ -126,17 +104,15 @@ internal sealed class DiskUsers
             : null;
 
     /// <summary>Whether its last process had disks that its next one will not have: those are flushed and released first.</summary>
-    public bool HasFormerDisks(VmName vm) => _state.Vm(vm).Writes is { } writes && !writes.Except(NeededBy(vm)).IsEmpty;
+    public bool HasFormerDisks(VmName vm, VmState state) => state.Writes is { } writes && !writes.Except(NeededBy(vm)).IsEmpty;
 
     private static ImmutableArray<string> DisksOf(HostGuest guest) => guest.Disks.Union(guest.SharedDisks).Union(guest.DiskIds).Names;
 
     private MemberName? HostOf(VmName vm) =>
         _state.IsOwned(vm) ? _state.Vm(vm).Owner!.Host : Presence.Hosts(_state, vm).Cast<MemberName?>().FirstOrDefault();
 
-    private DiskSet SharedBy(VmName vm) => Described.GetValueOrDefault(vm)?.SharedDisks ?? DiskSet.Empty;
-
     /// <summary>The alarm's sentence if people have started another guest on a disk that this VM writes to; otherwise null.</summary>
-    public string? SecondWriter(VmName vm) => _users.Where(users => users.Value.Contains(vm) && IsWriting(vm, users.Key))
+    public string? SecondWriter(VmName vm) => Tables.Users.Where(users => users.Value.Contains(vm) && IsWriting(vm, users.Key))
         .SelectMany(users => TwoWriters(users.Key, users.Value))
         .FirstOrDefault()?.Because;
 
@@ -144,7 +120,6 @@ internal sealed class DiskUsers
 
     private IEnumerable<Refusal> TwoWriters(string disk, List<VmName> users)
     {
-        if (users.Count < 2 && !_unmanaged.Contains(disk)) yield break;
         var running = users.FindAll(vm => IsWriting(vm, disk));
         var writers = running.Select(vm => vm.Value).Concat(_unmanaged[disk].Select(other => other.Writer)).ToList();
         if (running.Count > 0 && writers.Count > 1)
@@ -159,10 +134,9 @@ internal sealed class DiskUsers
     /// </summary>
     private IEnumerable<Refusal> OnOneSharedDrive()
     {
-        var managed = _state.Config.Vms.Keys.SelectMany(vm => SharedBy(vm).Names.Select(disk => (Disk: disk, Guest: vm.Value)));
         var unmanaged = _state.Config.Hosts.Keys.SelectMany(host => HostInventory.Unmanaged(_state, host))
             .SelectMany(guest => guest.SharedDisks.Names.Select(disk => (Disk: disk, Guest: $"{guest}")));
-        return managed.Concat(unmanaged).Distinct().GroupBy(use => use.Disk, use => use.Guest).Where(guests => guests.Count() > 1)
+        return Tables.Shared.Concat(unmanaged).Distinct().GroupBy(use => use.Disk, use => use.Guest).Where(guests => guests.Count() > 1)
             .Select(guests => new Refusal(
                 guests.First(),
                 $"{string.Join(" and ", guests)} have the same drive {guests.Key}, which is marked as shared: "

@@ -13,7 +13,8 @@ internal static class DiskAccess
         {
             LocalDisk when q.VmState.Pin is { } pin && !NewestData.OfLocalDisk(q.VmState, host).IsYes =>
                 q.Say(v is null ? $"cannot leave {pin.Host}: {pin.Reason}" : $"has a disk that only {pin.Host} has"),
-            OldCopy when NewestData.OfCopies(s, vm, host) is { IsYes: false } data => q.Say($"cannot run on {host}: {data.Reason}"),
+            OldCopy when q.VmState.Storage is not null && NewestData.OfCopies(s, vm, host) is { IsYes: false } data =>
+                q.Say($"cannot run on {host}: {data.Reason}"),
             OutdatedCopy when q.VmState.Replication is { } r && (r.On(host).Outdated is not null || r.Takeover is not null) =>
                 q.Say($"may have newer data on {r.Source} than on {host}"),
             OutdatedCopy when q.VmState.Replication?.Chosen is { } chosen => q.Say($"is to start on the copy that {chosen} has"),
@@ -25,7 +26,7 @@ internal static class DiskAccess
             DiskInUse => q.Say(s.Derived.Disks(v!).WhyWait(vm)),
             // Rule 21: two guests that people have started on one disk at least share their host's cache.
             SecondWriter => s.Derived.Disks(v!).SecondWriter(vm),
-            FormerDisks when s.Derived.Disks(v!).HasFormerDisks(vm) => q.Say("leaves the disks of its former definition"),
+            FormerDisks when s.Derived.Disks(v!).HasFormerDisks(vm, q.VmState) => q.Say("leaves the disks of its former definition"),
             UnsettledDisks => q.Say(WhyWaitForAPerson(s, vm)),
             UnrecordedDisks when q.Own.Owned && RunningDisks.IsUnrecorded(s, v!, q.Own) => "its new disks are not recorded yet",
             OldMemory when q.Request!.RestoresMemory && !s.MayRestore(vm, host) =>
@@ -56,7 +57,11 @@ internal static class DiskAccess
     };
 
     /// <summary>Why a VM that does not run waits until a person has said where its newest data is; null = it does not.</summary>
-    public static string? WhyWaitForAPerson(ClusterState s, VmName vm) => WhyUnsettled(vm, s.Vm(vm)) ?? SameNamedDisks.WhyWait(s, vm);
+    public static string? WhyWaitForAPerson(ClusterState s, VmName vm) => WhyWaitForAPerson(s, vm, s.Vm(vm));
+
+    /// <summary>The same for a VM whose state is at hand.</summary>
+    public static string? WhyWaitForAPerson(ClusterState s, VmName vm, VmState state) =>
+        WhyUnsettled(vm, state) ?? SameNamedDisks.WhyWait(s, vm, state);
 
     /// <summary>The part of that which the journal would forget with the VM; null if its disks are settled.</summary>
     public static string? WhyUnsettled(VmName vm, VmState state) => state.Unsettled is { } reason

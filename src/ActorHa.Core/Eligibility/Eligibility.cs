@@ -87,7 +87,7 @@ internal readonly record struct Question(ClusterState State, View? View, VmName 
     /// <summary>See <see cref="Purpose.Subject"/>.</summary>
     public Subject Subject { get; init; }
 
-    public VmState VmState => State.Vm(Vm);
+    public VmState VmState { get; } = Vm == default ? VmState.New : State.Vm(Vm);
 
     public VmConfig Config => State.Config.Vms[Vm];
 

@@ -10,9 +10,12 @@ public static class ZfsReplicaHosts
     private const int MaxFailedTakeovers = 2;
 
     /// <summary>Whether the hosts look at a VM's replication.</summary>
-    public static bool AreFollowed(ClusterState s, VmName vm) =>
-        s.Vm(vm).Replication is not null
-        || s.Config.Vms.GetValueOrDefault(vm)?.MaxDataLoss is not null
+    public static bool AreFollowed(ClusterState s, VmName vm) => AreFollowed(s, vm, s.Vm(vm), s.Config.Vms.GetValueOrDefault(vm));
+
+    /// <summary>The same for a VM whose state and configuration are at hand.</summary>
+    internal static bool AreFollowed(ClusterState s, VmName vm, VmState state, VmConfig? config) =>
+        state.Replication is not null
+        || config?.MaxDataLoss is not null
         || UnsentWrites.Of(s, vm) is not null;
 
     /// <summary>The hosts to which a VM could fail over now.</summary>

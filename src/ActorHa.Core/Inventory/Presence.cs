@@ -52,9 +52,13 @@ public readonly record struct Presence(PresenceReason Reason)
     public static List<VmName> Vms(ClusterState s, MemberName host) => [.. s.Vms.Keys.Where(vm => Known(s, vm, host) is not null)];
 
     /// <summary>Whether the answer is anything but "no" for some host, or for a machine outside the cluster.</summary>
-    public static bool IsAnywhere(ClusterState s, VmName vm)
+    public static bool IsAnywhere(ClusterState s, VmName vm) => IsAnywhere(s, vm, s.Vm(vm));
+
+    /// <summary>The same for a VM whose state is at hand.</summary>
+    internal static bool IsAnywhere(ClusterState s, VmName vm, VmState state)
     {
-        if (s.Vm(vm) is { Outside: not null } or { Search: not null } || s.OperationOf(vm) is not null) return true;
+        if (state.Owner is { } owner && s.Owns(owner.Host, state)) return true;
+        if (state is { Outside: not null } or { Search: not null } || s.OperationOf(state) is not null) return true;
         foreach (var (host, _) in s.EachHost())
             if (Known(s, vm, host) is not null) return true;
         return ArePeopleFree(s);
@@ -87,8 +91,8 @@ public readonly record struct Presence(PresenceReason Reason)
     private static PresenceReason? Known(ClusterState s, VmName vm, MemberName host)
     {
         var state = s.Vm(vm);
-        if (s.Owns(host, vm)) return PresenceReason.Owner;
-        if (s.OperationOf(vm)?.Involves(s, host) == true) return PresenceReason.Migration;
+        if (s.Owns(host, state)) return PresenceReason.Owner;
+        if (s.OperationOf(state)?.Involves(s, host) == true) return PresenceReason.Migration;
         if (state.Stray?.Host == host && s.HasStray(vm)) return PresenceReason.Stray;
         if (state.Search?.HasCopyOn(s, host) == true) return PresenceReason.Copy;
         return IsReported(s, vm, host) ? PresenceReason.Reported : null;

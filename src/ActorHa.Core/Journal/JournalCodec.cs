@@ -25,7 +25,10 @@ public static class JournalCodec
 
     private static readonly JsonSerializerOptions Plain = Make();
 
-    private static readonly JsonSerializerOptions Options = new(Plain) { Converters = { new ConfigConverter() } };
+    private static readonly JsonSerializerOptions Options = new(Plain)
+    {
+        Converters = { new CachingConverter<ClusterConfig>(), new CachingConverter<VmState>() },
+    };
 
     private static JsonSerializerOptions Make() => new()
     {
@@ -112,16 +115,19 @@ public static class JournalCodec
     /// <summary>One event as JSON, for display.</summary>
     public static string Print(Event e) => JsonSerializer.Serialize(e, Options);
 
-    /// <summary>Caches the serialised configuration, which is the largest part of a state and rarely changes.</summary>
-    private sealed class ConfigConverter : JsonConverter<ClusterConfig>
+    /// <summary>Keeps the bytes of the large parts of a state. Most entries change few of them, and each entry needs the hash.</summary>
+    private sealed class CachingConverter<T> : JsonConverter<T> where T : class
     {
-        private readonly ConditionalWeakTable<ClusterConfig, byte[]> _written = [];
+        private readonly ConditionalWeakTable<T, byte[]> _written = [];
 
-        public override ClusterConfig? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            JsonSerializer.Deserialize<ClusterConfig>(ref reader, Plain);
+        public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            JsonSerializer.Deserialize<T>(ref reader, Plain);
 
-        public override void Write(Utf8JsonWriter writer, ClusterConfig value, JsonSerializerOptions options) =>
-            writer.WriteRawValue(_written.GetValue(value, c => JsonSerializer.SerializeToUtf8Bytes(c, Plain)), skipInputValidation: true);
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options)
+        {
+            var bytes = _written.GetValue(value, static part => JsonSerializer.SerializeToUtf8Bytes(part, Plain));
+            writer.WriteRawValue(bytes, skipInputValidation: true);
+        }
     }
 
     /// <summary>

@@ -33,7 +33,7 @@ public sealed class LongTextConverter : JsonConverter<string>
 internal sealed class HashWriter : IBufferWriter<byte>, IDisposable
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-    private byte[] _part = new byte[16 << 10];
+    private byte[] _part = ArrayPool<byte>.Shared.Rent(16 << 10);
 
     /// <summary>Lower-case hexadecimal SHA-256 of all of it.</summary>
     public string End() => Convert.ToHexStringLower(_hash.GetHashAndReset());
@@ -44,7 +44,9 @@ internal sealed class HashWriter : IBufferWriter<byte>, IDisposable
     /// <inheritdoc/>
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
-        if (sizeHint > _part.Length) _part = new byte[sizeHint];
+        if (sizeHint <= _part.Length) return _part;
+        ArrayPool<byte>.Shared.Return(_part);
+        _part = ArrayPool<byte>.Shared.Rent(sizeHint);
         return _part;
     }
 
@@ -52,5 +54,9 @@ internal sealed class HashWriter : IBufferWriter<byte>, IDisposable
     public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 
     /// <inheritdoc/>
-    public void Dispose() => _hash.Dispose();
+    public void Dispose()
+    {
+        _hash.Dispose();
+        ArrayPool<byte>.Shared.Return(_part);
+    }
 }

@@ -15,10 +15,10 @@ internal static class MigrationOrders
     /// <summary>This host's part in a migration of the VM; null = none.</summary>
     public static MigrationOrder? For(ClusterState s, View v, VmName vm, VmState state)
     {
-        if (state is { IsMovingLive: true, Move: { NeedsRestart: not null } plan } && s.OperationOf(vm) is not { IsMigrating: true })
+        if (state is { IsMovingLive: true, Move: { NeedsRestart: not null } plan } && s.OperationOf(state) is not { IsMigrating: true })
             return state.MoveTo == v.Self && s.IsOwned(vm) ? Order(s, vm, plan.Index, MigrationStep.CheckStart, state.Owner!.Host) : null;
-        if (s.OperationOf(vm) is not { } operation)
-            return s.Owns(v.Self, vm) && state is { IsMovingLive: true, Unsettled: null } && s.Maintenance is null
+        if (s.OperationOf(state) is not { } operation)
+            return state is { IsMovingLive: true, Unsettled: null } && s.Owns(v.Self, state) && s.Maintenance is null
                 ? Order(s, vm, state.Move!.Index, MigrationStep.Check, state.MoveTo!.Value)
                 : null;
         if (operation is not { IsEnding: false, Migration: { } m } || s.Host(v.Self).Boot != v.Boot) return null;

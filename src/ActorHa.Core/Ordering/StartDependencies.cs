@@ -12,8 +12,11 @@ public static class StartDependencies
         .Where(other => !WaitsForDeadHost(s, other));
 
     /// <summary>Why the VM may not start yet, as in "waits for db to answer"; null if its order allows the start.</summary>
-    public static string? WhyWait(ClusterState s, VmName vm) =>
-        !s.Vm(vm).IsOutOfOrder && Missing(s, vm).Any() ? $"waits for {string.Join(", ", Missing(s, vm))} to answer" : null;
+    public static string? WhyWait(ClusterState s, VmName vm)
+    {
+        if (!s.Derived.Relations.After(vm).Any() || s.Vm(vm).IsOutOfOrder) return null;
+        return Missing(s, vm).Any() ? $"waits for {string.Join(", ", Missing(s, vm))} to answer" : null;
+    }
 
     /// <summary>Whether the VM has a host, and is kept from starting there by its order.</summary>
     public static bool IsWaiting(ClusterState s, VmName vm) =>

@@ -21,8 +21,10 @@ public static class Placer
         s.Derived.Plan(usable).Displaced;
 
     /// <summary>Whether a VM is to be placed: wanted, and nowhere.</summary>
-    internal static bool NeedsHost(ClusterState s, VmName vm) =>
-        s.Vm(vm).Wanted
+    internal static bool NeedsHost(ClusterState s, VmName vm) => NeedsHost(s, s.Vm(vm));
+
+    internal static bool NeedsHost(ClusterState s, VmState vm) =>
+        vm.Wanted
         && !s.HasStray(vm)
         && !s.IsOwned(vm);
 

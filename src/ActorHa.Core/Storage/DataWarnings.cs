@@ -30,10 +30,10 @@ internal static class DataWarnings
     /// <summary>The VMs on this host whose writes DRBD holds back.</summary>
     public static IEnumerable<VmName> Suspended(View v)
     {
-        foreach (var (vm, seen) in v.Vms)
+        foreach (var (vm, facts) in v.Storage)
         {
-            if (seen.Condition != VmCondition.Running || !v.Storage.TryGetValue(vm, out var facts)) continue;
-            if (facts.Replicas.Any(copy => copy.IsSuspended)) yield return vm;
+            if (!facts.Replicas.Any(copy => copy.IsSuspended)) continue;
+            if (v.Vms.GetValueOrDefault(vm)?.Condition == VmCondition.Running) yield return vm;
         }
     }
 

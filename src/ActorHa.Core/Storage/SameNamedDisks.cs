@@ -41,9 +41,9 @@ internal static class SameNamedDisks
     }
 
     /// <summary>Why a VM waits for a person, by what the hosts have reported; null = it does not, or a report is still to come.</summary>
-    public static string? WhyWait(ClusterState s, VmName vm)
+    public static string? WhyWait(ClusterState s, VmName vm, VmState state)
     {
-        if (s.Vm(vm) is { Copies.IsEmpty: true } or { Storage.IsAccepted: true }) return null;
+        if (state is { Copies.IsEmpty: true } or { Storage.IsAccepted: true }) return null;
         var rivals = HostsOf(s, vm).SelectMany(host => Rivals(s, vm, host, ReportedBy(s, vm, host)));
         return rivals.FirstOrDefault(rival => !rival.IsAwaited)?.Explain(vm);
     }

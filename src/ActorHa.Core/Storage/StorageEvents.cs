@@ -75,9 +75,11 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
     }
 
     /// <summary>The identities of a VM's recorded disks, and of the former ones that its process still has.</summary>
-    internal static IEnumerable<DiskIdentity> IdentitiesOf(VmState state) => state.Storage is { } storage
-        ? storage.Identities.Concat(storage.FormerIdentities.Where(disk => state.Writes?.Has(disk.Name) == true))
-        : [];
+    internal static IEnumerable<DiskIdentity> IdentitiesOf(VmState state) => state.Storage?.IdentitiesWith(state.Writes) ?? [];
+
+    /// <summary>The same for a VM with this record, and these <see cref="VmState.Writes"/>.</summary>
+    internal IEnumerable<DiskIdentity> IdentitiesWith(DiskSet? writes) =>
+        Identities.Concat(FormerIdentities.Where(disk => writes?.Has(disk.Name) == true));
 
     /// <summary>The files and devices that it knows something of.</summary>
     internal DiskSet Names() => new(Identities.Select(disk => disk.Name).Concat(Doubts.Select(disk => disk.Name)));

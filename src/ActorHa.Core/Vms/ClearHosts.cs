@@ -19,9 +19,10 @@ public sealed record ClearHosts(ImmutableSortedDictionary<VmName, ImmutableSorte
     {
         if (ReferenceEquals(before.Vms, after.Vms)) return this;
         var all = ByVm;
-        foreach (var (vm, now) in after.Vms)
+        var earlier = new VmCursor<VmState>(before.Derived.Vms);
+        foreach (var (vm, now) in after.Derived.Vms)
         {
-            var was = before.Vm(vm);
+            var was = earlier.Find(vm) ?? VmState.New;
             if (ReferenceEquals(was, now)) continue;
             if (now.Active || now.Search is not null) all = all.Remove(vm);
             else if (was.Search is { Hosts.IsEmpty: false } some) all = all.SetItem(vm, some.Hosts);

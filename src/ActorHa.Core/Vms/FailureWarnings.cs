@@ -13,7 +13,7 @@ internal static class FailureWarnings
     /// <summary>Derives the warnings from the state, the same on each member.</summary>
     internal static IEnumerable<Refusal> Work(ClusterState s)
     {
-        var failed = s.Vms.Where(vm => !vm.Value.GaveUpOn.IsEmpty && s.Config.Vms.ContainsKey(vm.Key)).ToList();
+        var failed = s.Derived.Vms.Where(vm => !vm.Value.GaveUpOn.IsEmpty && s.Config.Vms.ContainsKey(vm.Key)).ToList();
         foreach (var (vm, state) in failed)
             if (NobodyLeft(s, vm, state) is { } owner)
                 yield return new(

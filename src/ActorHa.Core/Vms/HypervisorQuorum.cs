@@ -88,7 +88,7 @@ public static class HypervisorQuorum
     /// <summary>A driver lowers the vote only when every other host is proven off.</summary>
     private static bool MayLower(ClusterState s, MemberName survivor) =>
         s.Config.Hosts.Keys.All(other => other == survivor || !s.Host(other).IsLiving)
-        && s.Config.Vms.Values.Any(vm => DriverCapabilities.Of(vm.Driver).HasOwnQuorum);
+        && s.Derived.AnyOwnQuorum;
 
     private static DeviceVote? KnownVote(ClusterState s, View v, MemberName survivor) =>
         survivor == v.Self ? v.DeviceVote : RecordedVote(s, survivor);

@@ -19,7 +19,7 @@ internal static class StopReasons
         // A stop that was begun for one of these reasons finds the VM stopping or absent: the reason must hold until it is released.
         if (!state.Active && seen.Condition != VmCondition.Running && (seen.IsGone || state.Stop is not null))
         {
-            if (Searches.CopyElsewhere(s, vm, v.Self) is { } host) return $"it runs on {host}";
+            if (state.Search is not null && Searches.CopyElsewhere(s, vm, v.Self) is { } host) return $"it runs on {host}";
             // It would only hold memory here. During a search it may still be found on a member.
             if (state.Search is null && state.Outside is not null) return "it may run outside the cluster";
             if (state.Destroyed is not null) return "its hypervisor no longer has it";
