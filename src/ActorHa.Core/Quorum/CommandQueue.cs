@@ -1,12 +1,23 @@
 namespace ActorHa.Core;
 
-/// <summary>Decides operators' commands one at a time, and answers those that lead to no entry.</summary>
+/// <summary>
+/// Decides commands one at a time, and answers those that lead to no entry. Operators' entries come in short bursts, at most twenty in a
+/// second. Without the pauses, another member would lose every race for the journal's head, and could not record its failover.
+/// </summary>
 internal sealed class CommandQueue(DecisionContext context, AppliedJournal journal, JournalReader reader)
 {
     private const int MaxWaiting = 64;
+    private const int BurstLength = 4;
+    private static readonly TimeSpan PauseAfterBurst = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The commands that wait for their turn, oldest first.</summary>
-    private Queue<CommandReceived> _waiting = new();
+    private readonly List<CommandReceived> _waiting = [];
+
+    /// <summary>How many operators' commands have led to an entry since the last pause.</summary>
+    private int _burst;
+
+    /// <summary>When the queue first had its turn again after the last of those; null until then.</summary>
+    private Instant? _pauseBegan;
 
     /// <summary>A waiting <c>journal accept</c>. It is kept apart, because the others are refused while the member is read-only.</summary>
     private CommandReceived? _journalAccept;
@@ -16,15 +27,16 @@ internal sealed class CommandQueue(DecisionContext context, AppliedJournal journ
     public void Add(CommandReceived command)
     {
         if (command.Command is AcceptJournal) KeepJournalAccept(command);
-        else if (_waiting.Count >= MaxWaiting) Refuse(command, "too many commands are waiting");
-        else _waiting.Enqueue(command);
+        else if (_waiting.Count(other => IsClaim(other) == IsClaim(command)) >= MaxWaiting)
+            Refuse(command, "too many commands are waiting");
+        else _waiting.Add(command);
     }
 
     /// <summary>Has a command whose entry was not written decided again, before all others.</summary>
     public void PutBack(CommandReceived command)
     {
         if (command.Command is AcceptJournal) KeepJournalAccept(command);
-        else _waiting = new(_waiting.Prepend(command));
+        else _waiting.Insert(0, command);
     }
 
     public void Refuse(CommandReceived command, string why) => context.Emit(new AnswerCommand(command.Ticket, false, why, 0));
@@ -32,16 +44,20 @@ internal sealed class CommandQueue(DecisionContext context, AppliedJournal journ
     /// <summary>Refuses all waiting commands for a reason that may not hold on another member.</summary>
     public void RefuseAll(string why)
     {
-        while (_waiting.TryDequeue(out var command))
-            context.Emit(new AnswerCommand(command.Ticket, false, why, 0) { Elsewhere = true });
+        foreach (var command in _waiting) context.Emit(new AnswerCommand(command.Ticket, false, why, 0) { Elsewhere = true });
+        _waiting.Clear();
     }
 
     /// <summary>Answers commands until one has something to record, and returns that one.</summary>
     public (Decision Decision, CommandReceived Command)? TakeNext()
     {
         if (!View.Quorate) PowerOnByPolicy();
-        while (_waiting.TryDequeue(out var command))
+        _pauseBegan ??= View.Now;
+        if (View.Now - _pauseBegan >= PauseAfterBurst) _burst = 0;
+
+        while (NextInTurn() is { } command)
         {
+            _waiting.Remove(command);
             if (!View.Quorate && command.Command is PowerHost { On: true } powerOn)
             {
                 context.Emit(PowerOnWithoutQuorum(command.Ticket, powerOn));
@@ -50,7 +66,11 @@ internal sealed class CommandQueue(DecisionContext context, AppliedJournal journ
 
             if (command.Command is RequestStart) context.View = View with { StartRequestedAt = View.Now };
             var decision = CommandDecider.Decide(journal.State, View, command.Command);
-            if (decision.Acts) return (decision, command);
+            if (decision.Acts)
+            {
+                if (!IsClaim(command)) CountTowardsBurst();
+                return (decision, command);
+            }
 
             context.Emit(new AnswerCommand(command.Ticket, decision.IsAlreadySo, decision.Because, 0)
             {
@@ -68,6 +88,17 @@ internal sealed class CommandQueue(DecisionContext context, AppliedJournal journ
         if (_journalAccept is not { } command) return null;
         _journalAccept = null;
         return (DecideJournalAccept((AcceptJournal)command.Command), command);
+    }
+
+    /// <summary>A claim of disks is a step of a start, and so of a failover. It waits for no other command, and for no pause.</summary>
+    private static bool IsClaim(CommandReceived command) => command.Command is ClaimDisks or ClaimReplica;
+
+    private CommandReceived? NextInTurn() => _waiting.Find(IsClaim) ?? (_burst < BurstLength ? _waiting.FirstOrDefault() : null);
+
+    private void CountTowardsBurst()
+    {
+        _burst++;
+        _pauseBegan = null;
     }
 
     private void KeepJournalAccept(CommandReceived command)

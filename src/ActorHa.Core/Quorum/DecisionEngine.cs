@@ -10,10 +10,11 @@ public sealed class DecisionEngine
 {
     private static readonly TimeSpan BehindAlarmAfter = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan FencingInterval = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(25);
 
     private readonly Majority _majority = new();
     private readonly LocalReports _localReports = new();
+    private readonly RuleRateLimit _ruleLimit = new();
     private readonly DecisionContext _context;
     private readonly PeerTracker _peers;
     private readonly WatchdogOrderPublisher _watchdog;
@@ -29,6 +30,9 @@ public sealed class DecisionEngine
 
     /// <summary>Since when another member has seen a newer entry than this one has read; null while none has.</summary>
     private Instant? _behindSince;
+
+    /// <summary>Whether a command has led to an entry since the rules last had their turn.</summary>
+    private bool _areRulesDue;
 
     /// <summary>An engine that has read nothing yet.</summary>
     /// <param name="view">This member's identity. Messages fill in the rest of the view.</param>
@@ -77,9 +81,9 @@ public sealed class DecisionEngine
 
     /// <summary>
     /// When the loop must next run even without a message; null before the first run. The interval is short while a fence request is open,
-    /// because its challenge and timeouts are running. Any message in between also runs the loop.
+    /// because its challenge and timeouts are running, and while the rules wait for their limit. Any message in between also runs the loop.
     /// </summary>
-    public Instant? NextTurn => _lastRun + (IsFenceOpen() ? FencingInterval : IdleInterval);
+    public Instant? NextTurn => _lastRun + (IsFenceOpen() || _ruleLimit.IsReached(_context.Now) ? BusyInterval : IdleInterval);
 
     private Timers Timers => _journal.Timers;
 
@@ -247,18 +251,41 @@ public sealed class DecisionEngine
         else if (!View.Quorate) ContinueWithoutQuorum();
     }
 
-    /// <summary>An operator's command comes first. The rules are then evaluated in the next run.</summary>
+    /// <summary>Commands and rules take turns. Commands that keep coming cannot stop a failover, nor a faulty rule an operator.</summary>
     private void AppendNextDecision()
     {
-        if (_commands.TakeNext() is var (commanded, command))
+        if (_areRulesDue)
         {
-            _appender.Append(commanded, command);
+            AppendByRule();
+            if (_appender.IsIdle) TryAppendCommand();
+        }
+        else if (!TryAppendCommand()) AppendByRule();
+    }
+
+    private bool TryAppendCommand()
+    {
+        if (_commands.TakeNext() is not var (decision, command)) return false;
+        _areRulesDue = true;
+        _appender.Append(decision, command);
+        return true;
+    }
+
+    private void AppendByRule()
+    {
+        _areRulesDue = false;
+        if (_ruleLimit.IsReached(View.Now))
+        {
+            _context.Refuse(_ruleLimit.Alarm, AlarmKind.ManyEntries);
             return;
         }
 
         // An evaluation that acts stops at its rule, so only one without an action has all refusals.
         var findings = ClusterDecider.Decide(_journal.State, View);
-        if (findings.Next is { } decision) _appender.Append(decision, command: null);
+        if (findings.Next is { } decision)
+        {
+            _ruleLimit.Count(decision, View.Now);
+            _appender.Append(decision, command: null);
+        }
         else if (_reader.LostEntriesAlarm() is { } lostEntries) _context.SetRefusals(findings.Refusals.Add(lostEntries));
         else _context.SetRefusals(findings.Refusals);
     }

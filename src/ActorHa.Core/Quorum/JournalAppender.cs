@@ -14,7 +14,6 @@ internal sealed class JournalAppender(
     Majority majority,
     WatchdogOrderPublisher watchdog)
 {
-    private const int MaxAppendsPerSecond = 40;
     private const int MaxOwnEntries = 2048;
 
     /// <summary>How often a permission that is in the journal is resent for an acknowledgement, before it is decided again.</summary>
@@ -24,9 +23,6 @@ internal sealed class JournalAppender(
 
     /// <summary>The number of entries that this agent process has made. It is part of their IDs.</summary>
     private long _entryCount;
-
-    /// <summary>When the current second of the rate limit began, and how many appends were attempted in it.</summary>
-    private (Instant Began, int Appends) _second;
 
     public bool IsIdle => _pending is null;
 
@@ -38,13 +34,6 @@ internal sealed class JournalAppender(
 
     public void Append(Decision decision, CommandReceived? command)
     {
-        if (!TryPassRateLimit())
-        {
-            context.Refuse($"{MaxAppendsPerSecond} entries in a second: rule \"{decision.Rule}\" waits", AlarmKind.ManyEntries);
-            if (command is not null) commands.PutBack(command);
-            return;
-        }
-
         var before = journal.State;
         var events = ConfigPatch.Shorten(before, decision.Events);
         var after = before.Evolve(events, before.Index + 1);
@@ -118,14 +107,6 @@ internal sealed class JournalAppender(
 
         // The fence devices' timestamps of the first attempt are kept, because that attempt may have committed.
         context.Emit(pending.Request with { Stamps = [] });
-    }
-
-    /// <summary>A rule whose entry does not change its own condition would fill the journal, so appends are limited.</summary>
-    private bool TryPassRateLimit()
-    {
-        if (context.Now - _second.Began > TimeSpan.FromSeconds(1)) _second = (context.Now, 0);
-        _second.Appends++;
-        return _second.Appends <= MaxAppendsPerSecond;
     }
 
     private JournalEntry MakeEntry(Decision decision, ClusterState after)

@@ -154,23 +154,6 @@ public sealed class DecisionEngineTests
         Assert.False(Answer(bench)!.Accepted);
     }
 
-    [Fact]
-    public void Entries_per_second_are_limited_and_an_excess_is_an_alarm()
-    {
-        var bench = EngineBench.AtRest();
-        var sent = 0;
-        for (var i = 0; i < 100; i++)
-        {
-            bench.Hear(Wants(i, i % 2 == 1), 0.001);
-            if (bench.Sent is null) break;
-            sent++;
-            bench.Commits();
-        }
-        Assert.Equal(39, sent);
-        Assert.Contains(bench.Mind.Refusals, r => r.Alarm && r.Because.Contains("40 entries in a second", StringComparison.Ordinal));
-        Assert.NotNull(bench.Hear(new DecisionTick(), 1.5).Sent);
-    }
-
     /// <summary>etcd would refuse it from any member, and the decision loop would resend it for ever.</summary>
     [Fact]
     public void An_entry_that_the_journal_cannot_take_is_refused_and_blocks_nothing_else()
