@@ -155,9 +155,24 @@ public static class ClusterDecider
     }
 
     /// <summary>This member's next entry, if any, and all current refusals.</summary>
-    public static Findings Decide(ClusterState s, View v) => Decide(s, v, Rules);
+    public static Findings Decide(ClusterState s, View v)
+    {
+        var findings = Decide(s, v, Rules);
+        return findings.Next is { Rule: "active" } running ? findings with { Next = WithStarts(s, v, running) } : findings;
+    }
 
-    /// <summary>The same with other rules.</summary>
+    /// <summary>
+    /// A start that has ended makes room for the next, which shares its entry. All rules are evaluated for that, so a start never
+    /// overtakes an entry that would have come between the two.
+    /// </summary>
+    private static Decision WithStarts(ClusterState s, View v, Decision running)
+    {
+        if (s.Derived.Unstarted.Length == 0) return running;
+        var after = s.Evolve(running.Events, s.Index + 1);
+        return Decide(after, v, Rules).Next is { Rule: "start" } starts ? Decision.Together(running, starts) : running;
+    }
+
+    /// <summary>The first decision of these rules.</summary>
     internal static Findings Decide(ClusterState s, View v, ImmutableArray<(Rule Rule, Modes Modes)> rules)
     {
         if (WhyNotDecide(s, v) is { } alarm) return new(null, [alarm]);

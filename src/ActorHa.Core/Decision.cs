@@ -34,6 +34,13 @@ public sealed record Decision(string Rule, string Because, ImmutableArray<Event>
     /// <summary>Something to record.</summary>
     public static Decision Record(string rule, string because, params IEnumerable<Event> events) => new(rule, because, [.. events], []);
 
+    /// <summary>Several decisions as one entry, which is named after the rule of the first.</summary>
+    internal static Decision Together(params IReadOnlyList<Decision> all) => new(
+        all[0].Rule,
+        string.Join("; ", all.Select(one => one.Because)),
+        [.. all.SelectMany(one => one.Events)],
+        [.. all.SelectMany(one => one.Evidence)]);
+
     /// <summary>Whether there is something to append.</summary>
     public bool Acts => !Events.IsEmpty;
 

@@ -11,16 +11,18 @@ internal static class ProcessRules
     /// <summary>A start that goes on by itself raises no alarm for so long. ext4 holds each volume of a container up for 42 s.</summary>
     private static readonly TimeSpan UsualBackgroundStart = TimeSpan.FromMinutes(2);
 
-    /// <summary>Records the supervisors' observations of this host's VMs: running, ended or failed.</summary>
+    /// <summary>Records the supervisors' observations of this host's VMs: running, ended or failed. The running share an entry.</summary>
     public static Decision? Observe(ClusterState s, View v, Refusals no)
     {
+        List<Decision>? running = null;
         foreach (var own in s.Own(v))
         {
             var isRunning = own.Seen.Condition == VmCondition.Running && own.Seen.Epoch == own.State.Epoch;
             var decision = isRunning ? ObserveRunning(s, v, own) : ObserveEnd(s, v, own, no);
-            if (decision is not null) return decision;
+            if (decision is { Rule: "active" }) (running ??= []).Add(decision);
+            else if (decision is not null && running is null) return decision;
         }
-        return null;
+        return running is null ? null : Decision.Together(running);
     }
 
     private static Decision? ObserveRunning(ClusterState s, View v, in SeenVm own)

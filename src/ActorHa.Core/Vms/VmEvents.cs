@@ -36,7 +36,7 @@ public sealed record VmAssigned(VmName Vm, MemberName Host, Incarnation Incarnat
     internal static Epoch Max(Epoch a, Epoch b) => a.Number > b.Number ? a : b;
 }
 
-/// <summary>The owner's agent process authorises itself for one start. Every start and restart has its own entry.</summary>
+/// <summary>The owner's agent process authorises itself for one start. Every start and restart has its own event.</summary>
 public sealed record VmStarting(VmName Vm, Epoch Epoch, Incarnation Incarnation, AgentRun Run) : Event
 {
     /// <inheritdoc/>

@@ -45,7 +45,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     public void Obey(Orders orders)
     {
         foreach (var (vm, order) in orders.Vms)
-            if (_boxes.TryGetValue(vm, out var box)) member.Post(box, new VmOrdered(order));
+            if (_boxes.TryGetValue(vm, out var box)) box.Send(order);
     }
 
     /// <summary>This life was declared over: every VM process is killed, again with each search.</summary>

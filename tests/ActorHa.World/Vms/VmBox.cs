@@ -8,12 +8,21 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
     private static readonly VmTick Tick = new();
     private static readonly VmPoll Poll = new();
     private readonly SimMachine _machine = member.Machine;
+    private VmOrder? _sent;
     private long _order;
     private long _asked;
     private long _voidUpTo;
     private SimProcess? _newest;
     private SimMigrationDriver? _migrations;
     private SimReplicationDriver? _replication;
+
+    /// <summary>As <c>VmSupervisorHandle</c>, it passes on only an order that has changed.</summary>
+    public void Send(VmOrder order)
+    {
+        if (order == _sent) return;
+        _sent = order;
+        member.Post(this, new VmOrdered(order));
+    }
 
     public void Take(object message)
     {
