@@ -240,7 +240,7 @@ public sealed class GuestCommandTests : IAsyncLifetime
     {
         OthersComeFirst(times: 1000);
         var (code, _, error) = await Run.Plain(agent, "vm", "set", "lists", "priority=200");
-        Assert.Equal((ExitCodes.Bad, 50), (code, Applications.Count));
+        Assert.Equal((ExitCodes.Refused, 50), (code, Applications.Count));
         Assert.Single(error.Split('\n'), line => line.Contains("another came first"));
     }
 
@@ -251,7 +251,7 @@ public sealed class GuestCommandTests : IAsyncLifetime
         files["proxmox/105/new"] = files["proxmox/105/new"] with { Warnings = ["web would not fail over"] };
         OthersComeFirst(times: 1);
         var (code, _, error) = await new Run { Person = true, Typed = "y\n" }.Of(["vm", "add", "web", "--socket", agent.Socket]);
-        Assert.Equal((ExitCodes.Bad, 1), (code, Applications.Count));
+        Assert.Equal((ExitCodes.Refused, 1), (code, Applications.Count));
         Assert.Contains("another came first", error);
     }
 
@@ -259,7 +259,7 @@ public sealed class GuestCommandTests : IAsyncLifetime
     public async Task An_edit_that_is_refused_for_another_reason_is_not_repeated()
     {
         agent.Answers["POST /config/apply"] = new CommandResult(false, "applejack is being fenced: wait");
-        Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "vm", "set", "lists", "priority=200")).Code);
+        Assert.Equal(ExitCodes.Refused, (await Run.Plain(agent, "vm", "set", "lists", "priority=200")).Code);
         Assert.Single(Applications);
     }
 
