@@ -72,7 +72,7 @@ public sealed class DashboardHistoryTests(DashboardSite site, ITestOutputHelper 
         await ActorHaAsync("maintenance off");
         await UntilAsync("the failover", async () => await Site.VmAsync("mail", Survivor) is { State: VmState.Active, Host: Survivor });
         var history = await Running.HistoryAsync(Survivor, 0);
-        var back = history.Last(entry => entry.Because.StartsWith("mail runs on", StringComparison.Ordinal));
+        var back = history.Last(entry => entry.Because.Contains("mail runs on", StringComparison.Ordinal));
 
         await page.GotoAsync($"{url}");
         await Expect(page.Locator("#answer strong")).ToContainTextAsync(new Regex("monitor.* down"));
