@@ -23,6 +23,16 @@ internal static class Coincidences
             Begin(s, "isolated", host);
             Begin(s, LinkFaults.All[1].Name, host);
         }),
+        new("the switch restarts in maintenance", 70, site => site.Definition.HasWatchdogs, s =>
+        {
+            s.Command(new SetMaintenance(true, null, Script.Operator));
+            s.AtTheEnd(() => s.Command(new SetMaintenance(false, null, Script.Operator)));
+            s.After(s.UpTo(30), () => Begin(s, "switch restarts", s.Host, seconds: 30));
+        }),
+        new("a hung host wakes while its power-off is delayed", 70, site => !site.Definition.HasWatchdogs, s =>
+            FailUnderADelayedCommand(s, "hung")),
+        new("a host boots while its power-off is delayed", 70, site => !site.Definition.HasWatchdogs, s =>
+            FailUnderADelayedCommand(s, "cord pulled")),
         new("a host is cut off while its watchdog's times change", 190, site => site.Definition.HasWatchdogs, CutOffAtNewTimes),
         new("an operator confirms a host as off that is only cut off", 100, site => site.Name == "chassis", s =>
         {
@@ -83,6 +93,13 @@ internal static class Coincidences
         if (Catalogue.Of(kind).Start(s.World, s.Fault with { Member = member.Number }) is not { } end) return;
         if (seconds is { } length) s.After(length, end);
         s.AtTheEnd(end);
+    }
+
+    private static void FailUnderADelayedCommand(Script s, string failure)
+    {
+        var host = s.Host;
+        Begin(s, "SETs late", host);
+        Begin(s, failure, host, s.Config.Timers.SuspectAfter.TotalSeconds + 1 + s.UpTo(10));
     }
 
     /// <summary>The times grow a minute after the second link has failed, and shrink when a new agent has seen that link work.</summary>
