@@ -50,7 +50,9 @@ internal static class SourceWait
 
         var (host, peer) = (s.Host(r.Source), v.Peer(r.Source));
         if (HasJustReturned(s, v, r.Source)) return true;
-        if (r.Source == v.Self || peer.IsHeard) return false;
+
+        // A host that is still shutting down may be rebooting.
+        if (r.Source == v.Self || peer.IsHeard) return host.Leaving;
 
         var isBooting = peer.Power == Power.On || LostMajority.Answers(v, r.Source);
         var silentFor = peer.PowerBackAt is { } back ? v.Now - back : v.Now - v.HeardOf(peer);

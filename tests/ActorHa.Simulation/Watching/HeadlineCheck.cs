@@ -19,8 +19,8 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
         _starts = world.Starts.Count;
         if (down.Count + _down.Count == 0) return;
 
-        // A guest that has started since the last look is down for a new cause.
-        foreach (var back in _down.Keys.Except(down).Concat(started).ToList()) _down.Remove(back);
+        // A guest that has started since the last look, or whose hung host has woken, is down for a new cause.
+        foreach (var back in _down.Keys.Except(down).Concat(started).Concat(down.Where(HasJustWoken)).ToList()) _down.Remove(back);
         foreach (var vm in down) _down[vm] = _down.GetValueOrDefault(vm) + SiteWatch.Step;
         if (down.FindIndex(IsDue) is not (>= 0 and var due)) return;
 
@@ -28,6 +28,9 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
         if (wrong is not null)
             world.Audit.Breach("headline", $"{wrong.Member.Name} says \"Yes\" while {down[due]} has been down for {_down[down[due]]} s");
     }
+
+    private bool HasJustWoken(VmName vm) =>
+        world.HostOf(vm) is { } host && (world.Time.Now - host.Machine.WokeAt).TotalSeconds <= SiteWatch.Step;
 
     private bool IsDue(VmName vm) => _down[vm] >= NoticedWithin && _down[vm] % AskedEvery == 0;
 
