@@ -9,7 +9,7 @@ namespace ActorHa.Simulation.Tests;
 /// </summary>
 public sealed class ExemptionStoryTests
 {
-    /// <summary>The name of a directed story, or of the file of a scenario or of a finding.</summary>
+    /// <summary>The name of a directed story, or of a story's file.</summary>
     private static readonly Dictionary<Exemption, string> Stories = new()
     {
         [Exemption.StartedPastTheHook] = "started by hand",
@@ -94,10 +94,9 @@ public sealed class ExemptionStoryTests
 
     private static WorldModel PlayScenario(string name, Exemption withheld)
     {
-        var stories = Path.Combine(MutantFileTests.Root(), "tests", "ActorHa.Scenarios", "stories");
-        var finding = Directory.GetFiles(ReferenceSearchTests.Findings, $"{name}.scenario").SingleOrDefault();
-        var text = File.ReadAllText(finding ?? Directory.GetFiles(stories, $"{name}.scenario", SearchOption.AllDirectories).Single());
-        var player = new Player { Withheld = withheld, MoreCommands = finding is null ? null : new ReferenceStory() };
+        var text = File.ReadAllText(StoryFiles.Find(MutantFileTests.Root(), name));
+        var isOnReferenceSite = text.Contains("\nsite ", StringComparison.Ordinal);
+        var player = new Player { Withheld = withheld, MoreCommands = isOnReferenceSite ? new ReferenceStory() : null };
         Assert.Throws<BreachException>(() => player.Play(text));
         return player.World;
     }

@@ -6,9 +6,6 @@ namespace ActorHa.Simulation.Tests;
 /// <summary>The search of the reference sites. <c>ops/test</c> plays a sample of its runs.</summary>
 public sealed class ReferenceSearchTests
 {
-    /// <summary>The reduced stories of what the search has found in the product.</summary>
-    internal static readonly string Findings = Path.Combine(MutantFileTests.Root(), "tests", "ActorHa.Simulation", "Reference", "findings");
-
     private static readonly List<Plan> Plans = [.. Enumerable.Range(0, 1500).Select(seed => ReferencePlans.Of(seed))];
 
     [Fact]
@@ -35,14 +32,15 @@ public sealed class ReferenceSearchTests
         Assert.Equal(run.World.Story, player.World.Story);
     }
 
-    public static TheoryData<string> FindingFiles => [.. Directory.GetFiles(Findings).Select(file => Path.GetFileName(file))];
+    public static TheoryData<string> Stories =>
+        [.. Directory.GetFiles(StoryFiles.OnReferenceSites(MutantFileTests.Root())).Select(file => Path.GetFileNameWithoutExtension(file))];
 
     [Theory]
-    [MemberData(nameof(FindingFiles))]
-    public void An_earlier_finding_is_gone(string file)
+    [MemberData(nameof(Stories))]
+    public void A_written_story_has_no_finding(string name)
     {
         var player = ReferenceStory.NewPlayer();
-        player.Play(File.ReadAllText(Path.Combine(Findings, file)));
+        player.Play(File.ReadAllText(StoryFiles.Find(MutantFileTests.Root(), name)));
         Assert.Empty(player.World.Audit.Breaches);
     }
 

@@ -15,12 +15,16 @@ internal sealed class HostSilence(SimMember host, double suspectAfter)
     private double _silentFor, _isolatedFor;
     private bool _isCounted;
 
+    /// <summary>It was cut before its silence had lasted, so the rest of that silence excuses no fence.</summary>
+    private bool _wasCutShort;
+
     /// <summary>Takes one look at the host.</summary>
     public void Note(bool isHeard, bool hasLink, double step, HostOutcome outcome)
     {
         if (_boot is not null && _boot != host.Machine.Boot) outcome.Boots++;
         _boot = host.Machine.Boot;
-        _silentFor = isHeard ? 0 : _silentFor + step;
+        _wasCutShort = !isHeard && (_wasCutShort || (host.Machine.CutByFence && !_isCounted));
+        _silentFor = isHeard || _wasCutShort ? 0 : _silentFor + step;
         _isolatedFor = hasLink ? 0 : _isolatedFor + step;
 
         var hasLostPower = host.Machine is { Powered: false, CutByFence: false };

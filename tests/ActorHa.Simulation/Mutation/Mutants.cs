@@ -45,12 +45,10 @@ public static partial class Mutants
 
     private static string[] HuntFor(Mutant mutant, Options options)
     {
-        var stories = Path.Combine(options.Repository, "tests", "ActorHa.Scenarios", "stories");
         string[] seeds = ["--hunt", "--seeds", $"{options.Number("seeds", 2000)}"];
         if (options.Has("reference")) return [.. seeds, "--reference", .. options.All("reference")];
         if (mutant.Site is { } site) return [.. seeds, "--reference", site];
-        if (mutant.Story is { } story)
-            return ["--story", Directory.GetFiles(stories, $"{story}.scenario", SearchOption.AllDirectories)[0]];
+        if (mutant.Story is { } story) return ["--story", StoryFiles.Find(options.Repository, story)];
         if (mutant.Fault is { } fault) return [.. seeds, "--fault", fault];
         return options.Has("seeds") ? seeds : ["--hunt", $"{Hunt.Seeds}"];
     }
