@@ -33,6 +33,8 @@ internal static class Coincidences
             FailUnderADelayedCommand(s, "hung")),
         new("a host boots while its power-off is delayed", 70, site => !site.Definition.HasWatchdogs, s =>
             FailUnderADelayedCommand(s, "cord pulled")),
+        new("a replicated guest loses its host, and must start after one that cannot", 260, site => site.Definition.HasReplicas,
+            LoseTheHostOfAWaitingGuest),
         new("a host is cut off while its watchdog's times change", 190, site => site.Definition.HasWatchdogs, CutOffAtNewTimes),
         new("an operator confirms a host as off that is only cut off", 100, site => site.Name == "chassis", s =>
         {
@@ -100,6 +102,18 @@ internal static class Coincidences
         var host = s.Host;
         Begin(s, "SETs late", host);
         Begin(s, failure, host, s.Config.Timers.SuspectAfter.TotalSeconds + 1 + s.UpTo(10));
+    }
+
+    private static void LoseTheHostOfAWaitingGuest(Script s)
+    {
+        var (lost, last) = (s.World.Hosts[0], s.World.Hosts[1]);
+        if (!HasAllGuests(s) || !s.Config.Vms[Guests.Blogs].After.IsEmpty) return;
+        var mail = s.Config.Vms[Guests.Mail] with { After = [Guests.Blogs], AfterTimeout = TimeSpan.FromMinutes(10) };
+        s.Apply(s.Config with { Vms = s.Config.Vms.SetItem(Guests.Mail, mail) });
+        s.Meanwhile(last.Machine.CannotStart, Guests.Blogs);
+        s.After(1, () => Begin(s, "cord pulled", lost));
+        s.After(60, () => last.Command(new WantVm(Guests.Blogs, false, Script.Operator)));
+        s.After(70, () => last.Command(new WantVm(Guests.Blogs, true, Script.Operator)));
     }
 
     /// <summary>The times grow a minute after the second link has failed, and shrink when a new agent has seen that link work.</summary>

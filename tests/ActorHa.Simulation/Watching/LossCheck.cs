@@ -17,6 +17,9 @@ internal sealed class LossCheck(WorldModel world) : ISiteCheck
     /// <summary>The guests whose copy an operator has chosen.</summary>
     private readonly HashSet<VmName> _chosen = [];
 
+    /// <summary>When each guest last ran, or was not meant to.</summary>
+    private readonly Dictionary<VmName, Instant> _soundAt = [];
+
     private Instant Now => world.Time.Now;
 
     public void Read(JournalEntry entry)
@@ -52,6 +55,8 @@ internal sealed class LossCheck(WorldModel world) : ISiteCheck
 
     public void Look()
     {
+        var down = world.WantedGuests.Where(vm => world.HostOf(vm) is null);
+        foreach (var vm in world.Journal.State.Config.Vms.Keys.Except(down)) _soundAt[vm] = Now;
         foreach (var host in world.Hosts)
         {
             var (source, machine, other) = (_sources[host.Number], host.Machine, world.OtherHost(host, salt: 0));
@@ -75,10 +80,21 @@ internal sealed class LossCheck(WorldModel world) : ISiteCheck
         var (old, replica) = (replication.PoolOf(host).Disks[0], replication.PoolOf(world.OtherHost(host, salt: 0)).Disks[0]);
         if (old is null || replica is null || old.Writes.IsSubsetOf(replica.Writes)) return;
 
+        if (!s.Vm(vm).IsOutOfOrder && config.After.Any(other => StaysDownBeside(other, host)))
+            world.Audit.Breach("I8", $"{vm} gives up its writes on {host.Name}, although its start has to wait");
+
         var staysOff = source.IsByPerson || s.Host(host.Name).Fences > s.Config.Policies.MaxFences || world.Recovery.HasHappened;
         if (staysOff || config.WaitForHost == TimeSpan.Zero || source.ProvenAt is not { } proven) return;
         if (WhyTooSoon(host, source.PowerBackAt, proven, config.WaitForHost) is { } why)
             world.Audit.Breach("I8", $"{vm} gives up its writes on {host.Name}, which {why}");
+    }
+
+    /// <summary>Nobody waits for a guest that needs the lost host, or that a placement rule may keep down.</summary>
+    private bool StaysDownBeside(VmName vm, SimMember lost)
+    {
+        var isDown = _soundAt.TryGetValue(vm, out var sound) && Now - sound > Slack;
+        var hasRules = VmRelations.Of(world.Journal.State.Config.Vms).HasPlacementRules(vm);
+        return isDown && !hasRules && SimReplication.Of(world, vm)?.Home is { } home && home != lost;
     }
 
     private string? WhyTooSoon(SimMember host, Instant? powerBack, Instant proven, TimeSpan wait)
