@@ -24,11 +24,14 @@ internal sealed class HostSilence(SimMember host, double suspectAfter)
         if (_boot is not null && _boot != host.Machine.Boot) outcome.Boots++;
         _boot = host.Machine.Boot;
         _wasCutShort = !isHeard && (_wasCutShort || (host.Machine.CutByFence && !_isCounted));
-        _silentFor = isHeard || _wasCutShort ? 0 : _silentFor + step;
+
+        // The silence counts from the agent's last heartbeat. Until its etcd is silent too, the host is only spared.
+        _silentFor = (isHeard && host.Mind is not null) || _wasCutShort ? 0 : _silentFor + step;
         _isolatedFor = hasLink ? 0 : _isolatedFor + step;
 
         var hasLostPower = host.Machine is { Powered: false, CutByFence: false };
-        var mayBeFenced = hasLostPower || _silentFor >= suspectAfter - Slack || _isolatedFor >= IsolationLimit - Slack;
+        var isSilent = !isHeard && _silentFor >= suspectAfter - Slack;
+        var mayBeFenced = hasLostPower || isSilent || _isolatedFor >= IsolationLimit - Slack;
         if (mayBeFenced && !_isCounted) outcome.Silences++;
         _isCounted = mayBeFenced;
     }
