@@ -43,7 +43,7 @@ public sealed class NotificationReporter(
         _outages.RemoveRange(0, Math.Max(0, _outages.Count - MaxOutages));
 
         List<MemberName> members = [.. s.Config.Hosts.Keys, .. s.Config.Witnesses];
-        return new(self.Value, [.. site.IsInUse ? CallForHelp() : Alarms(now, down, keys), .. _outages], told)
+        return new(self.Value, [.. site.IsInUse ? CallForHelp(v) : Alarms(now, down, keys), .. _outages], told)
         {
             IsUnsure = !v.Quorate || time.GetElapsedTime(_began) < KnowsAlarmsAfter,
             Members = [.. members.Select(member => member.Value)],
@@ -103,10 +103,15 @@ public sealed class NotificationReporter(
     };
 
     /// <summary>All that a member reports while it cannot read the journal. One that is starting, or was replaced, says nothing.</summary>
-    private IEnumerable<NotificationItem> CallForHelp()
+    private IEnumerable<NotificationItem> CallForHelp(View v)
     {
         if (Situation() is not { } situation || SituationKinds.Named(situation.Kind) != SituationKind.NoMajority) return [];
-        return [ItemOf(AlarmKind.NotQuorate.Raise($"not quorate: {situation.Headline}; it cannot read the journal", self.Value))];
+        var alarm = ItemOf(AlarmKind.NotQuorate.Raise($"not quorate: {situation.Headline}; it cannot read the journal", self.Value));
+
+        // People may have been told of this alarm before the boot, when this host's own guests still ran.
+        var down = site.GuestsThatMayBeDown(v.Boot);
+        var isOverdue = time.GetElapsedTime(_began) >= DownGuests.OverdueAfter;
+        return [down.Count == 0 ? alarm : alarm with { Guests = new(down, isOverdue ? down : []) { Headline = situation.Headline } }];
     }
 
     private static string KeyOf(AlarmDto alarm) => $"alarm/{AlarmIdentity.KeyOf(alarm)}";

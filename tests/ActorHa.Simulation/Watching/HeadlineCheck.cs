@@ -11,16 +11,20 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
     /// <summary>For each guest that is down, the seconds for which the members could have known that.</summary>
     private readonly Dictionary<VmName, double> _down = [];
     private int _starts;
+    private SimMember[] _silent = [];
 
     public void Look()
     {
         var down = world.WantedGuests.Where(IsKnowablyDown).ToList();
         var started = world.Starts.Skip(_starts).Select(start => start.Vm).ToList();
         _starts = world.Starts.Count;
+        var wereSilent = _silent;
+        _silent = [.. world.Hosts.Where(IsSilent)];
+        var heardAgain = down.Where(vm => world.HostOf(vm) is { } host && wereSilent.Contains(host) && !_silent.Contains(host));
         if (down.Count + _down.Count == 0) return;
 
-        // A guest that has started since the last look, or whose hung host has woken, is down for a new cause.
-        foreach (var back in _down.Keys.Except(down).Concat(started).Concat(down.Where(HasJustWoken)).ToList()) _down.Remove(back);
+        // A guest that has started since the last look, or whose silent host is heard again, is down for a new cause.
+        foreach (var back in _down.Keys.Except(down).Concat(started).Concat(heardAgain).ToList()) _down.Remove(back);
         foreach (var vm in down) _down[vm] = _down.GetValueOrDefault(vm) + SiteWatch.Step;
         if (down.FindIndex(IsDue) is not (>= 0 and var due)) return;
 
@@ -29,8 +33,7 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
             world.Audit.Breach("headline", $"{wrong.Member.Name} says \"Yes\" while {down[due]} has been down for {_down[down[due]]} s");
     }
 
-    private bool HasJustWoken(VmName vm) =>
-        world.HostOf(vm) is { } host && (world.Time.Now - host.Machine.WokeAt).TotalSeconds <= SiteWatch.Step;
+    private bool IsSilent(SimMember host) => !host.IsUp || !world.Members.Any(other => other != host && world.Carries(host, other));
 
     private bool IsDue(VmName vm) => _down[vm] >= NoticedWithin && _down[vm] % AskedEvery == 0;
 
