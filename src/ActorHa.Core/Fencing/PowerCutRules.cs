@@ -42,13 +42,17 @@ internal static class PowerCutRules
         return null;
     }
 
+    /// <summary>Whether a host was found off, and a command that nobody has answered may cut it minutes later, during a boot.</summary>
+    public static bool MayBeCutUnseen(HostState h) => h.Cut?.Found == Power.Off && !h.OpenSwitches.IsEmpty;
+
     /// <summary>The rule: owes the power to a host that was found off, and has started while its power-off may still take effect.</summary>
     public static Decision? RecordStartAfterProof(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in s.Derived.Others(v.Self))
         {
             if (h is not { Cut.Found: Power.Off, IsClosed: false }) continue;
-            if (!v.Peer(host).Power.IsSupplied() || !PendingPowerOff.MayCome(s, v, host) || !s.AllRunThisRelease()) continue;
+            var mayStillBeCut = MayBeCutUnseen(h) || PendingPowerOff.MayCome(s, v, host);
+            if (!v.Peer(host).Power.IsSupplied() || !mayStillBeCut || !s.AllRunThisRelease()) continue;
 
             var because = $"{host} has power again, and the power-off of its fence may still cut that, so it gets it back";
             return Decision.Record("power-found", because, new PowerFoundAfterProof(host));

@@ -61,7 +61,10 @@ public sealed record BootKnown(ulong Boot, Timers Timers, Epoch? Request = null,
     {
         var host = s.Host(peer);
         var isProven = !host.IsLiving && host.Joined > Incarnation.None;
-        var isReadSeldom = isProven && !Evictions.NeedReadingsOf(s, peer) && !SourceWait.NeedsReadingsOf(s, peer);
+        var isReadSeldom = isProven
+            && !PowerCutRules.MayBeCutUnseen(host)
+            && !Evictions.NeedReadingsOf(s, peer)
+            && !SourceWait.NeedsReadingsOf(s, peer);
         return new(BootKeys.Of(host.Boot), s.Config.Timers, host.Request?.Number, s.Config.Hosts.ContainsKey(peer))
         {
             Off = isReadSeldom ? new(host.LastFenced, host.PowerOn?.Index) { WasFoundOff = host.Cut?.Found == Power.Off } : null,

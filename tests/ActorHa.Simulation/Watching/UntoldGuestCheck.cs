@@ -43,10 +43,14 @@ internal sealed class UntoldGuestCheck(WorldModel world, SiteMail mail) : ISiteC
         if (seconds > NamedWithin) world.Audit.Breach("message", $"{vm} is down, and nobody is told within {NamedWithin} s");
     }
 
-    /// <summary>Only its own agent can know what has become of a guest on a host that still responds.</summary>
+    /// <summary>
+    /// Only its own agent can know what has become of a guest on a host that still responds. It reads the disks only with a
+    /// majority.
+    /// </summary>
     private bool CouldBeTold(VmName vm)
     {
         var owner = world.Journal.State.Vm(vm).Owner is { } recorded ? world.Member(recorded.Host) : null;
+        if (owner is { IsUp: true, Machine.StorageStalls: true } && !world.CanRecord(owner)) return false;
         return mail.CanSend && owner is not { IsUp: true, HasWorkingAgent: false };
     }
 

@@ -78,7 +78,8 @@ internal sealed class WatchdogTermsCheck : ISiteCheck
         var armed = state.Boot == _host.Machine.Boot ? state.Watchdog : null;
         foreach (var voter in _world.Members)
         {
-            var isMissing = !IsSoundVoter(_world, _host, voter) && !IsIsolated();
+            var wasUpSinceLastLook = !voter.IsUp && (_world.Time.Now - voter.LastSignAt).TotalSeconds <= SiteWatch.Step;
+            var isMissing = !IsSoundVoter(_world, _host, voter) && !IsIsolated() && !wasUpSinceLastLook;
             _withoutVoter[voter.Number] = isMissing ? _withoutVoter[voter.Number] + SiteWatch.Step : 0;
         }
         _withoutCable = _hasCable && IsCableSeenDead() ? _withoutCable + SiteWatch.Step : 0;
