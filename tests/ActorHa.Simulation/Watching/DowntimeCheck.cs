@@ -22,7 +22,7 @@ internal sealed partial class DowntimeCheck : ISiteCheck
     /// <summary>The guests that were lost with a host and have not run since, and when that was.</summary>
     private readonly Dictionary<VmName, Instant> _lostAt = [];
 
-    /// <summary>The true downtime of each guest that is back, until it is down again.</summary>
+    /// <summary>The true downtime of each guest that is back, until it is down again or has moved.</summary>
     private readonly Dictionary<VmName, double> _downtimes = [];
 
     private readonly Dictionary<MemberName, List<VmName>> _ran = [];
@@ -65,8 +65,10 @@ internal sealed partial class DowntimeCheck : ISiteCheck
             var executing = host.Machine.Processes.Where(process => process.Guest.IsExecuting).Select(process => process.Vm);
             _ran[host.Name] = [.. executing.Where(IsLeftRunning)];
         }
-        foreach (var vm in _downtimes.Keys.Where(vm => _world.HostOf(vm) is null).ToList()) _downtimes.Remove(vm);
+        foreach (var vm in _downtimes.Keys.Where(HasLeftItsHost).ToList()) _downtimes.Remove(vm);
     }
+
+    private bool HasLeftItsHost(VmName vm) => _world.HostOf(vm)?.Name != _world.Starts.FindLast(start => start.Vm == vm).Host;
 
     private bool Hears(SimMember member, SimMember host) => member.HasWorkingAgent && _world.Carries(host, member);
 

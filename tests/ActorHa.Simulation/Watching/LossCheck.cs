@@ -92,7 +92,7 @@ internal sealed class LossCheck(WorldModel world) : ISiteCheck
     /// <summary>Nobody waits for a guest that needs the lost host, or that a placement rule may keep down.</summary>
     private bool StaysDownBeside(VmName vm, SimMember lost)
     {
-        var isDown = _soundAt.TryGetValue(vm, out var sound) && Now - sound > Slack;
+        var isDown = world.HostOf(vm) is null && _soundAt.TryGetValue(vm, out var sound) && Now - sound > Slack;
         var hasRules = VmRelations.Of(world.Journal.State.Config.Vms).HasPlacementRules(vm);
         return isDown && !hasRules && SimReplication.Of(world, vm)?.Home is { } home && home != lost;
     }
