@@ -45,6 +45,13 @@ internal static class PowerCutRules
     /// <summary>Whether a host was found off, and a command that nobody has answered may cut it minutes later, during a boot.</summary>
     public static bool MayBeCutUnseen(HostState h) => h.Cut?.Found == Power.Off && !h.OpenSwitches.IsEmpty;
 
+    /// <summary>
+    /// Whether a late command may have cut a host that had got its power back. The commands' expiry ends the record of that power, so it
+    /// waits for the host's join, or for a reading that shows it on.
+    /// </summary>
+    public static bool MayHaveBeenCutAgain(HostState h, PeerView peer) =>
+        h is { Cut.IsUndone: true, IsLiving: false } && (!peer.Power.IsSupplied() || peer.IsPowerOld);
+
     /// <summary>The rule: owes the power to a host that was found off, and has started while its power-off may still take effect.</summary>
     public static Decision? RecordStartAfterProof(ClusterState s, View v, Refusals no)
     {

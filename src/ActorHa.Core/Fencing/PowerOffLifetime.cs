@@ -44,6 +44,7 @@ public static class PowerOffLifetime
         {
             if (h.OpenSwitches.IsEmpty || h.Request?.Executor is not null) continue;
             if (Left(s, v, host) > -s.Config.Timers.TakeoverAfter || !IsOver(s, v, host)) continue;
+            if (PowerCutRules.MayHaveBeenCutAgain(h, v.Peer(host))) continue;
             var expired = new PowerOffsExpired(host);
             return Decision.Record("expired", $"no earlier power-off command for {host} can take effect any more", expired);
         }
