@@ -11,15 +11,18 @@ internal sealed class UntoldGuestCheck(WorldModel world, SiteMail mail) : ISiteC
     /// <summary>The manual's five minutes, and one to notice it.</summary>
     private const double NamedWithin = 360;
 
+    /// <summary>A guest that runs for less may not be reported as back, and then the earlier message still holds.</summary>
+    private const double BackAfter = 15;
+
     /// <summary>For each guest that is down: for how long somebody could have been told, and how many messages came before.</summary>
     private readonly Dictionary<VmName, (double Seconds, int Earlier)> _down = [];
 
-    /// <summary>The guests that a message has named, and that have not run since.</summary>
-    private readonly HashSet<VmName> _named = [];
+    /// <summary>The guests that a message has named as down, with the seconds for which they have run since.</summary>
+    private readonly Dictionary<VmName, double> _named = [];
     private int _messages;
 
     /// <summary>Whether a guest is down that no message has named yet, although one could be sent.</summary>
-    public bool IsPending => _down.Keys.Any(vm => !_named.Contains(vm) && CouldBeTold(vm));
+    public bool IsPending => _down.Keys.Any(vm => !_named.ContainsKey(vm) && CouldBeTold(vm));
 
     /// <summary>For how long somebody could have been told of a guest that is down, and was not.</summary>
     public double UntoldFor(VmName vm) => _down.GetValueOrDefault(vm).Seconds;
@@ -27,8 +30,12 @@ internal sealed class UntoldGuestCheck(WorldModel world, SiteMail mail) : ISiteC
     public void Look()
     {
         var down = world.WantedGuests.Where(vm => !world.Serves(vm) && !world.IsInPeoplesHands(vm)).ToList();
-        _named.RemoveWhere(world.Serves);
-        if (down.Count + _down.Count == 0) return;
+        foreach (var vm in _named.Keys.Where(world.Serves).ToList())
+        {
+            _named[vm] += SiteWatch.Step;
+            var isToldAsBack = mail.Delivered.Skip(_messages).Any(notice => TellsOf(notice, vm, NotificationKind.Recovery));
+            if (isToldAsBack || _named[vm] >= BackAfter) _named.Remove(vm);
+        }
         foreach (var back in _down.Keys.Except(down).ToList()) _down.Remove(back);
         foreach (var vm in down) Follow(vm);
         _messages = mail.Delivered.Count;
@@ -37,8 +44,8 @@ internal sealed class UntoldGuestCheck(WorldModel world, SiteMail mail) : ISiteC
     private void Follow(VmName vm)
     {
         var (seconds, earlier) = _down.GetValueOrDefault(vm, (0, mail.Delivered.Count));
-        if (mail.Delivered.Skip(Math.Max(earlier, _messages)).Any(notice => TellsOf(notice, vm))) _named.Add(vm);
-        if (!_named.Contains(vm) && CouldBeTold(vm)) seconds += SiteWatch.Step;
+        if (mail.Delivered.Skip(Math.Max(earlier, _messages)).Any(notice => TellsOf(notice, vm, NotificationKind.Alarm))) _named[vm] = 0;
+        if (!_named.ContainsKey(vm) && CouldBeTold(vm)) seconds += SiteWatch.Step;
         _down[vm] = (seconds, earlier);
         if (seconds > NamedWithin) world.Audit.Breach("message", $"{vm} is down, and nobody is told within {NamedWithin} s");
     }
@@ -54,6 +61,6 @@ internal sealed class UntoldGuestCheck(WorldModel world, SiteMail mail) : ISiteC
         return mail.CanSend && owner is not { IsUp: true, HasWorkingAgent: false };
     }
 
-    private static bool TellsOf(Notice notice, VmName vm) =>
-        notice.Kind == NotificationKind.Alarm && NotificationText.Body(notice).Any(line => Regex.IsMatch(line, $@"\b{vm}\b"));
+    private static bool TellsOf(Notice notice, VmName vm, NotificationKind kind) =>
+        notice.Kind == kind && NotificationText.Body(notice).Any(line => Regex.IsMatch(line, $@"\b{vm}\b"));
 }
