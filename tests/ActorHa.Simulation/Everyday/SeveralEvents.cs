@@ -35,7 +35,8 @@ internal static class SeveralEvents
     private static bool MayStayDown(Comparison c, Harm harm, GuestOutcome guest)
     {
         var waitsForHostThatIsOff = c.Protected.Hosts.Index().Any(host => host.Item.IsOff && MayStayOff(c, host.Index));
-        return waitsForHostThatIsOff || c.Protected.EndsWithoutMajority || (guest.HasMoved && OfOtherHost(c, harm).NeedsPerson);
+        var wasGivenAway = guest.HasMoved || c.Protected.Hosts[harm.Host].Cuts > 0;
+        return waitsForHostThatIsOff || c.Protected.EndsWithoutMajority || (wasGivenAway && OfOtherHost(c, harm).NeedsPerson);
     }
 
     private static double ExplainedDelay(Comparison c, Harm harm, GuestOutcome guest)
