@@ -137,7 +137,9 @@ public static class LinkRules
     private static bool SeesIsolated(ClusterState s, View v, MemberName host)
     {
         if (!v.Links.WithoutGuestLink.TryGetValue(host, out var since) || v.Now - since < Lasting) return false;
-        if (!s.Host(host).IsLiving || !v.Peer(host).IsHeard) return false;
+
+        // Nobody echoes the heartbeats of a stalled agent, so it takes its link for lost until a moment after it is back.
+        if (!s.Host(host).IsLiving || !v.Peer(host).IsHeard || v.HasJustReturned(host, Lasting)) return false;
         return HasGuestLink(s, v) && Applies(s, host);
     }
 

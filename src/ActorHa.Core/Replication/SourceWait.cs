@@ -56,7 +56,10 @@ internal static class SourceWait
 
         var isBooting = peer.Power == Power.On || LostMajority.Answers(v, r.Source);
         var silentFor = peer.PowerBackAt is { } back ? v.Now - back : v.Now - v.HeardOf(peer);
-        if (isBooting && silentFor < BootsWithin) return true;
+
+        // A new agent has not seen when the power came back, and another member may tell it of a heartbeat from long before.
+        var mayHaveJustBegun = silentFor < BootsWithin || v.Now - v.Started < BootsWithin;
+        if (isBooting && mayHaveJustBegun) return true;
         return IsPowerOwed(s, r.Source) && v.SinceLearned(host.LastFenced) < PowerWithin;
     }
 

@@ -8,6 +8,9 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
 {
     private const double NoticedWithin = 10, AskedEvery = 5;
 
+    /// <summary>A host that sends but does not receive is still heard. Only the probes of its etcd show that.</summary>
+    private const double OneWayNoticedWithin = 15;
+
     /// <summary>For each guest that is down, the seconds for which the members could have known that.</summary>
     private readonly Dictionary<VmName, double> _down = [];
     private int _starts;
@@ -28,14 +31,17 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
         foreach (var vm in down) _down[vm] = _down.GetValueOrDefault(vm) + SiteWatch.Step;
         if (down.FindIndex(IsDue) is not (>= 0 and var due)) return;
 
-        var wrong = mail.Running().Find(views => IsUpToDate(views.Member) && views.Headline().Word == "Yes");
+        var wrong = mail.Running().Find(views => IsUpToDate(views) && views.Headline().Word == "Yes");
         if (wrong is not null)
             world.Audit.Breach("headline", $"{wrong.Member.Name} says \"Yes\" while {down[due]} has been down for {_down[down[due]]} s");
     }
 
     private bool IsSilent(SimMember host) => !host.IsUp || !world.Members.Any(other => other != host && world.Carries(host, other));
 
-    private bool IsDue(VmName vm) => _down[vm] >= NoticedWithin && _down[vm] % AskedEvery == 0;
+    private bool IsDue(VmName vm) => _down[vm] >= (OnlySends(vm) ? OneWayNoticedWithin : NoticedWithin) && _down[vm] % AskedEvery == 0;
+
+    private bool OnlySends(VmName vm) =>
+        world.HostOf(vm) is { } host && !world.HasLink(host) && world.Members.Remove(host).Any(other => world.Network.Passes(host, other));
 
     /// <summary>The others learn of a guest on a host that still responds only from that host's entries.</summary>
     private bool IsKnowablyDown(VmName vm)
@@ -45,5 +51,9 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
         return !world.HasLink(host) || (world.CanRecord(host) && host.Machine.SearchLag == TimeSpan.Zero);
     }
 
-    private bool IsUpToDate(SimMember member) => member.HasWorkingAgent && member.Mind!.Head.Index >= world.Journal.State.Index;
+    /// <summary>A new agent has its time to notice too.</summary>
+    private bool IsUpToDate(SimNotifier agent) =>
+        agent.Member.HasWorkingAgent
+        && agent.Agent.Head.Index >= world.Journal.State.Index
+        && (world.Time.Now - agent.Began).TotalSeconds >= NoticedWithin;
 }

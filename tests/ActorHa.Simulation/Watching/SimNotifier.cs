@@ -71,7 +71,7 @@ internal sealed class SimNotifier : TimeProvider
     {
         Follow();
         var status = _status.Build();
-        var facts = new ForecastFacts([.. _world.Members.Select(member => member.Name)]);
+        var facts = new ForecastFacts([.. _world.Members.Select(member => member.Name)]) { SilentVoters = [.. UnreachedVoters()] };
         return StatusHeadline.Of(status)
             ?? StatusHeadline.Of(status, ForecastMapper.Of(Agent.State, Agent.View, facts, new FailoverTimes(Agent.State.Config, [])));
     }
@@ -90,6 +90,12 @@ internal sealed class SimNotifier : TimeProvider
     /// <summary>The notifications that are due, if it knows a channel.</summary>
     public IReadOnlyList<Notice> Step() =>
         _site.Channels is { Count: > 0 } ? Scheduler.Step(Now, _world.Wall, _reporter.Situation) : [];
+
+    /// <summary>As <c>EtcdHealthMonitor.Unreached</c>, which counts from the last answer, one probe before the first miss.</summary>
+    private IEnumerable<MemberName> UnreachedVoters() =>
+        from voter in Agent.View.SilentVoters
+        where Member.Machine.Now - voter.Value > SilentVoters.AnswersWithin - SilentVoters.ProbeEvery
+        select voter.Key;
 
     /// <summary>Takes over the agent's newest state.</summary>
     private void Follow()
