@@ -25,7 +25,11 @@ internal sealed class SiteWatch
         Mail = new(world);
         Untold = new(world, Mail);
         var ofWatchdogs = world.Hosts.SelectMany(IEnumerable<ISiteCheck> (host) =>
-            [new WatchdogTermsCheck(world, host, site.HasSecondLink), new ResetCheck(world, host)]);
+        [
+            new WatchdogTermsCheck(world, host, site.HasSecondLink),
+            new ArmingEvidenceCheck(world, host, site.HasSecondLink),
+            new ResetCheck(world, host),
+        ]);
         _checks =
         [
             Untold, new HeadlineCheck(world, Mail), new DowntimeCheck(world, Mail),

@@ -14,7 +14,10 @@ internal sealed class WatchdogTermsCheck : ISiteCheck
     /// <summary>The seconds that a host needs to record other terms, if it can write.</summary>
     private const int RecordsWithin = 20;
 
-    private static readonly TimeSpan SlowSync = TimeSpan.FromSeconds(5), LongFeeding = TimeSpan.FromSeconds(60);
+    /// <summary>The <c>feed-for</c> of a host with one link.</summary>
+    public static readonly TimeSpan LongFeeding = TimeSpan.FromSeconds(60);
+
+    private static readonly TimeSpan SlowSync = TimeSpan.FromSeconds(5);
 
     private readonly WorldModel _world;
     private readonly SimMember _host;
