@@ -160,7 +160,7 @@ public sealed class PolicyFenceTests
     [InlineData(true)]
     public void Guests_that_nobody_can_reach_fail_the_status_also_under_maintenance(bool isInMaintenance)
     {
-        var c = isInMaintenance ? Site().And(new MaintenanceBegan("ann", null)) : Isolated();
+        var c = isInMaintenance ? Site().And(new MaintenanceBegan("ann", null)).Later(10) : Isolated();
 
         var alarm = Assert.Single(Seeing(c).Decides().Findings.Refusals, r => r.Kind == AlarmKind.GuestUnreachable);
 

@@ -11,7 +11,11 @@ public sealed class LinkRuleTests
     [InlineData(10, 44.0, false)]
     [InlineData(600, null, false)]
     public void A_host_is_isolated_by_one_that_has_had_the_link_for_port_grace(double lostFor, double? hadFor, bool isIsolated) =>
-        Assert.Equal(isIsolated, Records<HostIsolated>(Seeing(Site(), lostFor, hadFor)));
+        Assert.Equal(isIsolated, Records<HostIsolated>(Seeing(Site().Later(10), lostFor, hadFor)));
+
+    [Fact]
+    public void A_host_that_has_just_returned_is_not_isolated_by_what_it_said_before() =>
+        Assert.False(Records<HostIsolated>(Seeing(Site().Later(9), lostFor: 600, hadFor: 600)));
 
     [Theory]
     [InlineData(121, 600, 600.0, true)]
