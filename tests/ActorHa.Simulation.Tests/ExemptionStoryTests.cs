@@ -44,7 +44,6 @@ public sealed class ExemptionStoryTests
         [Exemption.CutAsItStarted] = "host-is-cut-as-it-starts",
         [Exemption.StalledFence] = "dead-bmc-and-a-further-host",
         [Exemption.WatchdogStillArmed] = "a host hangs just before maintenance, with its watchdog armed",
-        [Exemption.IsolationMisjudged] = "a stalled agent repeats for minutes that it has lost its guests' link",
         [Exemption.FenceCommittedLate] = "a fence for isolation is committed after the other host has lost its storage",
         [Exemption.RecoveryNotReported] = "an isolated host gets its link back while the executor of its fence is stalled",
         [Exemption.CopyOfUnclearOrigin] = "a new VM is stopped, and started by hand before its host has reported",

@@ -57,7 +57,6 @@ public sealed class Exemption
     public static Exemption CutAsItStarted { get; } = new(Power);
     public static Exemption StalledFence { get; } = new(Power);
     public static Exemption WatchdogStillArmed { get; } = new(Power);
-    public static Exemption IsolationMisjudged { get; } = new(Power);
     public static Exemption FenceCommittedLate { get; } = new(Power);
     public static Exemption RecoveryNotReported { get; } = new(Power);
 

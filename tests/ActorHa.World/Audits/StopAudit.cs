@@ -75,10 +75,6 @@ internal sealed class StopAudit(WorldModel world) : GuaranteeAudit(world, "I9")
     {
         var (member, isolated) = (World.Member(by), World.Member(host));
         if (World.Network.WasCutWithin(member, isolated, Recently) || World.Network.WasCutWithin(isolated, member, Recently)) return;
-        var isHindered = World.Network.AnyTrouble || member.Lag > TimeSpan.Zero || Now - member.Machine.WokeAt < Recently;
-        // The heartbeats of a stalled agent repeat what it last knew of its links.
-        var wasStalled = Now - isolated.StuckAt < TimeSpan.FromSeconds(2);
-        if (Exempt(Exemption.IsolationMisjudged, isHindered || wasStalled)) return;
         Breach($"{by} calls {host} isolated, which it reaches on the main link");
     }
 

@@ -166,9 +166,6 @@ public sealed partial class SimMember : ILetterBox
     /// <summary>When it was last found unable to defend itself.</summary>
     internal Instant Unwell { get; private set; }
 
-    /// <summary>When its decision loop was last seen stuck; null = never.</summary>
-    internal Instant? StuckAt { get; private set; }
-
     /// <summary>Since when its agent is away, or its mind stuck.</summary>
     internal Instant? AwaySince { get; private set; }
 
@@ -182,7 +179,6 @@ public sealed partial class SimMember : ILetterBox
         AwaySince = Mind is null || MindStuck ? AwaySince ?? _world.Time.Now - (_unwell ? _world.Journal.State.Config.Timers.SuspectAfter : TimeSpan.Zero) : null;
         _unwell = Wellness.Now(_world, this) is not null;
         if (_unwell) Unwell = _world.Time.Now;
-        if (MindStuck) StuckAt = _world.Time.Now;
         Watchdog.Note();
         _world.Audit.Note(this, !_unwell);
     }
