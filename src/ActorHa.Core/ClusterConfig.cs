@@ -215,7 +215,7 @@ public sealed record Policies
     /// <summary>Starts of VMs under way at once on one host.</summary>
     public int StartsAtOnce { get; init; } = 4;
 
-    /// <summary>Whether a fenced host is powered on again once its failover is recorded.</summary>
+    /// <summary>Whether a fenced host is powered on again after its failover.</summary>
     public PowerOnPolicy PowerOnAfterFence { get; init; } = PowerOnPolicy.StayOff;
 
     /// <summary>What becomes of a host's VMs when it is shut down in an orderly way.</summary>
