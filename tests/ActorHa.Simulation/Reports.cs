@@ -139,9 +139,9 @@ internal static class Reports
     {
         if (!options.Has("fault")) return true;
         var name = string.Join(' ', options.All("fault"));
-        return Catalogue.All.Any(kind => kind.Class == name)
-            ? faults.Any(f => Catalogue.Of(f.Kind).Class == name)
-            : Catalogue.Of(name) is var named && faults.Any(f => f.Kind == named.Name);
+        var ofClass = Catalogue.All.Where(kind => kind.Class == name).Select(kind => kind.Name).ToHashSet();
+        if (ofClass.Count == 0) ofClass.Add(Catalogue.Of(name).Name);
+        return faults.Any(fault => ofClass.Contains(fault.Kind));
     }
 
     /// <summary>So many of them, chosen evenly.</summary>

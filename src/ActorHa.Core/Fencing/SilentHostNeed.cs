@@ -12,7 +12,7 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
     /// <summary>Why the host is left alone; null if its fence is needed.</summary>
     public Refusal? WhyNot()
     {
-        if (MayRunGuests) return null;
+        if (MayRunGuests || MayBeCutAlready) return null;
 
         // The proof of a host that is off ends no guest. It bounds a replica's loss, and lets an operator accept that loss.
         var tied = First(vm => HasOnlyData(s, vm, host));
@@ -46,6 +46,9 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
 
     /// <summary>Whether the host may run a guest that could run elsewhere, or that keeps another one from starting.</summary>
     public bool MayRunGuests => HostReports.IsAwaited(s, _state) || First(IsHeldThere) is not null;
+
+    /// <summary>A host that is off after a command loses nothing by its proof, and gets its power back only after that.</summary>
+    private bool MayBeCutAlready => _state is { Request.EverSwitched: true, Leaving: false } && v.Peer(host).Verdict == Verdict.PoweredOff;
 
     /// <summary>Whether one power cycle would bring a replicated VM back. On a host that responds, the VM still runs.</summary>
     private bool WouldBootWithTheData =>

@@ -46,11 +46,11 @@ public static partial class Mutants
     private static string[] HuntFor(Mutant mutant, Options options)
     {
         string[] seeds = ["--hunt", "--seeds", $"{options.Number("seeds", 2000)}"];
+        if (mutant.Fault is { } fault) seeds = [.. seeds, "--fault", fault];
         if (options.Has("reference")) return [.. seeds, "--reference", .. options.All("reference")];
         if (mutant.Site is { } site) return [.. seeds, "--reference", site];
         if (mutant.Story is { } story) return ["--story", StoryFiles.Find(options.Repository, story)];
-        if (mutant.Fault is { } fault) return [.. seeds, "--fault", fault];
-        return options.Has("seeds") ? seeds : ["--hunt", $"{Hunt.Seeds}"];
+        return options.Has("seeds") || mutant.Fault is not null ? seeds : ["--hunt", $"{Hunt.Seeds}"];
     }
 
     private static (bool Caught, string Runs, string Verdict) Try(Workplace place, CoreSources sources, Mutant mutant, string[] options)

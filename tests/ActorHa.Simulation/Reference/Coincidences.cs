@@ -75,10 +75,12 @@ internal static class Coincidences
         new("a guest's storage stalls, except while its host reads the disks", 20, site => site.Has(ReferenceSite.Health), StallUnseen),
         new("other guests take the memory of one that cannot start", 70, site => site.Definition.HasSharedStorage, TakeTheMemory),
         new("one guest of a group cannot follow, and the other cannot return", 60, site => site.Definition.HasSharedStorage, SplitAGroup),
+        new("a host's firmware starts it before a slow power-off", 70, site => site.Name == "chassis", StartBeforeTheCut),
+        .. ReplicaCoincidences.All,
     ];
 
     /// <summary>All of them.</summary>
-    public static readonly ImmutableArray<FaultKind> All = [.. Table.Select(one => Script.Kind(one.Name, "reference", one.Play))];
+    public static readonly ImmutableArray<FaultKind> All = [.. Table.Select(one => Script.Kind(one.Name, "coincidence", one.Play))];
 
     /// <summary>The names of those that suit a site.</summary>
     public static string[] For(ReferenceSite site) => [.. Table.Where(one => one.Suits(site)).Select(one => one.Name)];
@@ -90,7 +92,7 @@ internal static class Coincidences
     public static bool NeedsAllMembers(string kind) => Array.Exists(Table, one => one.Name == kind && one.NeedsAllMembers);
 
     /// <summary>Begins a fault of the catalogue. It ends after so many seconds, and with the script at the latest.</summary>
-    private static void Begin(Script s, string kind, SimMember member, double? seconds = null)
+    public static void Begin(Script s, string kind, SimMember member, double? seconds = null)
     {
         if (Catalogue.Of(kind).Start(s.World, s.Fault with { Member = member.Number }) is not { } end) return;
         if (seconds is { } length) s.After(length, end);
@@ -102,6 +104,15 @@ internal static class Coincidences
         var host = s.Host;
         Begin(s, "SETs late", host);
         Begin(s, failure, host, s.Config.Timers.SuspectAfter.TotalSeconds + 1 + s.UpTo(10));
+    }
+
+    private static void StartBeforeTheCut(Script s)
+    {
+        var (host, device) = (s.Host, s.World.Chassis);
+        var latency = device.OffLatency;
+        (device.OffLatency, host.Machine.BootTime) = (TimeSpan.FromSeconds(2 + s.UpTo(2)), TimeSpan.FromSeconds(SiteControls.HostBoot));
+        Begin(s, "cord pulled", host, seconds: 0.5 + s.UpTo(1));
+        s.AtTheEnd(() => (device.OffLatency, host.Machine.BootTime) = (latency, null));
     }
 
     private static void LoseTheHostOfAWaitingGuest(Script s)
@@ -208,7 +219,8 @@ internal static class Coincidences
     /// <summary>Whether the guests still have their names, and no rules that a new one could contradict.</summary>
     private static bool HasAllGuests(Script s) => EverydaySite.Guests.All(guest =>
         s.Config.Vms.ContainsKey(guest.Name) && !VmRelations.Of(s.Config.Vms).HasPlacementRules(guest.Name));
-
-    private sealed record Coincidence(
-        string Name, double Seconds, Func<ReferenceSite, bool> Suits, Action<Script> Play, bool NeedsAllMembers = false);
 }
+
+/// <summary>One of the <see cref="Coincidences"/>.</summary>
+internal sealed record Coincidence(
+    string Name, double Seconds, Func<ReferenceSite, bool> Suits, Action<Script> Play, bool NeedsAllMembers = false);

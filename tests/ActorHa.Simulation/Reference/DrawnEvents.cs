@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorHa.Core;
 using ActorHa.Simulation.Everyday;
 using ActorHa.World;
 using static ActorHa.Simulation.Everyday.SiteControls;
@@ -8,6 +9,8 @@ namespace ActorHa.Simulation.Reference;
 /// <summary>Two or three everyday events with random gaps and lengths, perhaps after a lasting fault. Nobody attends.</summary>
 internal static class DrawnEvents
 {
+    private const string FalseNoLoad = "link drops, and the meter shows no load for a moment";
+
     /// <summary>An event begins at a member, and lasts for so many seconds.</summary>
     private static readonly (string Name, Action<SiteControls, int, double> Play)[] Kinds =
     [
@@ -24,6 +27,7 @@ internal static class DrawnEvents
         ("crashes and reboots", (site, member, _) => IfUp(site, member, () => site.Crash(member))),
         ("hangs", (site, member, _) => site.Machine(member % 2).Freeze(kernelLives: false)),
         ("loses its cord", (site, member, seconds) => site.PullCord(member, seconds)),
+        (FalseNoLoad, DropLinkUnderNoLoad),
     ];
 
     /// <summary>The failures of hosts are drawn more often.</summary>
@@ -42,7 +46,8 @@ internal static class DrawnEvents
             at = 120 + UpToOneOf(10, 90);
         }
 
-        var kinds = Drawn.Where(kind => kind != "storage restarts" || site.HasSharedStorage).ToList();
+        var unsuited = site.HasSharedStorage ? FalseNoLoad : "storage restarts";
+        var kinds = Drawn.Where(kind => kind != unsuited).ToList();
         for (var left = 2 + dice.Next(2); left > 0; left--)
         {
             events.Add(new(at, kinds[dice.Next(kinds.Count)], dice.Next(5) / 2, 0.5 + UpToOneOf(3, 12, 40, 40, 150, 400), Salt: 0));
@@ -73,6 +78,12 @@ internal static class DrawnEvents
             site.World.Say("event", $"{site.Machine(one.Member).Name}: {one.Kind} ({one.For} s)");
             play(site, one.Member, one.For);
         };
+    }
+
+    private static void DropLinkUnderNoLoad(SiteControls site, int member, double seconds)
+    {
+        site.DropLink(member, seconds);
+        site.For(0.6, isWrong => site.World.Chassis.Odd = isWrong ? Power.NoLoad : null);
     }
 
     private static void IfUp(SiteControls site, int member, Action play)

@@ -12,6 +12,12 @@ internal sealed class LossCheck(WorldModel world) : ISiteCheck
     /// <summary>For the readings of a meter, and for the entries.</summary>
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(15);
 
+    /// <summary>A guest waits at least so long for its host's pool.</summary>
+    private static readonly TimeSpan PoolWithin = TimeSpan.FromMinutes(1);
+
+    /// <summary>A host that is waited for gets its power-on within this time, if the other can switch it.</summary>
+    private static readonly TimeSpan OrderedWithin = TimeSpan.FromSeconds(90);
+
     private readonly Source[] _sources = [new(), new()];
 
     /// <summary>The guests whose copy an operator has chosen.</summary>
@@ -36,6 +42,10 @@ internal sealed class LossCheck(WorldModel world) : ISiteCheck
                     break;
                 case HostFenced fenced:
                     SourceOf(fenced.Host).ProvenAt = Now;
+                    SourceOf(fenced.Host).PowerOnAt = null;
+                    break;
+                case PowerOnOrdered ordered:
+                    SourceOf(ordered.Host).PowerOnAt ??= Now;
                     break;
                 case HostJoined joined:
                     SourceOf(joined.Host).ProvenAt = null;
@@ -67,6 +77,8 @@ internal sealed class LossCheck(WorldModel world) : ISiteCheck
             var wasSeenDark = source.WasOutletOff || machine.PoweredAt - machine.DarkAt > Slack;
             if (machine.Powered && !source.WasPowered && wasSeenDark) source.PowerBackAt = Now;
             if (!isSeen || !machine.Powered) source.PowerBackAt = null;
+            if (!isSeen || !world.CanRecord(other) || world.Corosync.IsQDeviceDead) source.UnreachableAt = Now;
+            if (!machine.LacksPool) source.HadPoolAt = Now;
             (source.WasPowered, source.WasOutletOff) = (machine.Powered, !machine.Supply.IsOutletOn);
         }
     }
@@ -76,16 +88,19 @@ internal sealed class LossCheck(WorldModel world) : ISiteCheck
     private void CheckTakeover(VmName vm, SimMember host)
     {
         var (s, source) = (world.Journal.State, _sources[host.Number]);
-        if (SimReplication.Of(world, vm) is not { } replication || !s.Config.Vms.TryGetValue(vm, out var config)) return;
-        var (old, replica) = (replication.PoolOf(host).Disks[0], replication.PoolOf(world.OtherHost(host, salt: 0)).Disks[0]);
-        if (old is null || replica is null || old.Writes.IsSubsetOf(replica.Writes)) return;
+        if (!world.HasUnsentWrites(host, vm) || !s.Config.Vms.TryGetValue(vm, out var config)) return;
 
         if (!s.Vm(vm).IsOutOfOrder && config.After.Any(other => StaysDownBeside(other, host)))
             world.Audit.Breach("I8", $"{vm} gives up its writes on {host.Name}, although its start has to wait");
 
+        var lacksPoolFor = Now - source.HadPoolAt;
+        var poolWait = config.WaitForHost > PoolWithin ? config.WaitForHost : PoolWithin;
+        if (host.Machine.LacksPool && source.ProvenAt is null && lacksPoolFor < poolWait - Slack)
+            world.Audit.Breach("I8", $"{vm} gives up its writes on {host.Name}, which has lacked its pool for {lacksPoolFor.TotalSeconds:0} s");
+
         var staysOff = source.IsByPerson || s.Host(host.Name).Fences > s.Config.Policies.MaxFences || world.Recovery.HasHappened;
         if (staysOff || config.WaitForHost == TimeSpan.Zero || source.ProvenAt is not { } proven) return;
-        if (WhyTooSoon(host, source.PowerBackAt, proven, config.WaitForHost) is { } why)
+        if (WhyTooSoon(host, source, proven, config.WaitForHost) is { } why)
             world.Audit.Breach("I8", $"{vm} gives up its writes on {host.Name}, which {why}");
     }
 
@@ -97,13 +112,17 @@ internal sealed class LossCheck(WorldModel world) : ISiteCheck
         return isDown && !hasRules && SimReplication.Of(world, vm)?.Home is { } home && home != lost;
     }
 
-    private string? WhyTooSoon(SimMember host, Instant? powerBack, Instant proven, TimeSpan wait)
+    private string? WhyTooSoon(SimMember host, Source source, Instant proven, TimeSpan wait)
     {
         if (Now - proven < wait - Slack) return $"was proven off only {(Now - proven).TotalSeconds:0} s ago";
-        var isCutOff = host.Machine.Supply is { IsOutletOn: false, HasCord: true, HasMains: true } && host.Machine.CutByFence;
+        var isCutOff = host.Machine.Supply is { IsOutletOn: false, HasMains: true } && host.Machine.CutByFence;
         if (isCutOff && Now - proven < PowerWithin - Slack) return "has not had its power back";
-        var isInTime = powerBack - proven < PowerWithin - Slack;
-        return isInTime && Now - powerBack < wait - Slack ? $"has had power for only {(Now - powerBack!.Value).TotalSeconds:0} s" : null;
+        var wasInReach = Now - source.UnreachableAt > OrderedWithin && Now - proven > OrderedWithin;
+        if (isCutOff && wasInReach && source.PowerOnAt is null) return "nobody has tried to power on";
+        if (IsWithinWait(source.PowerOnAt)) return $"was powered on only {(Now - source.PowerOnAt!.Value).TotalSeconds:0} s ago";
+        return IsWithinWait(source.PowerBackAt) ? $"has had power for only {(Now - source.PowerBackAt!.Value).TotalSeconds:0} s" : null;
+
+        bool IsWithinWait(Instant? power) => power - proven < PowerWithin - Slack && Now - power < wait - Slack;
     }
 
     private sealed class Source
@@ -115,6 +134,14 @@ internal sealed class LossCheck(WorldModel world) : ISiteCheck
 
         /// <summary>When it got its power, if the other host's present agent could see that.</summary>
         public Instant? PowerBackAt { get; set; }
+
+        /// <summary>When its power-on was first ordered after that proof.</summary>
+        public Instant? PowerOnAt { get; set; }
+
+        /// <summary>When the other host last could not have powered it on.</summary>
+        public Instant UnreachableAt { get; set; }
+
+        public Instant HadPoolAt { get; set; }
 
         public DecisionEngine? Reader { get; set; }
 

@@ -30,11 +30,12 @@ internal sealed class SiteWatch
             new ArmingEvidenceCheck(world, host, site.HasSecondLink),
             new ResetCheck(world, host),
         ]);
+        ISiteCheck[] ofReplicas = [new LossCheck(world), new LossAdviceCheck(world, Mail), new UnusedReplicaCheck(world)];
         _checks =
         [
             Untold, new HeadlineCheck(world, Mail), new DowntimeCheck(world, Mail),
             .. site.HasWatchdogs ? ofWatchdogs : [],
-            .. site.HasReplicas ? [new LossCheck(world), new LossAdviceCheck(world, Mail)] : (ISiteCheck[])[],
+            .. site.HasReplicas ? ofReplicas : [],
         ];
     }
 

@@ -41,6 +41,13 @@ internal static class WorldFacts
         /// <summary>Whether a guest's users reach it, and it can write.</summary>
         public bool Serves(VmName vm) => world.HostOf(vm) is { Machine.StorageStalls: false } host && world.HasLink(host);
 
+        /// <summary>Whether a host's disks of a replicated guest have writes that the other host's lack.</summary>
+        public bool HasUnsentWrites(SimMember host, VmName vm) =>
+            SimReplication.Of(world, vm) is { } replication
+            && replication.PoolOf(host).Disks[0] is { } own
+            && replication.PoolOf(world.OtherHost(host, salt: 0)).Disks[0] is { } replica
+            && !own.Writes.IsSubsetOf(replica.Writes);
+
         /// <summary>Whether people have paused it, or are working on it at the hypervisor.</summary>
         public bool IsInPeoplesHands(VmName vm) => world.Hosts.Any(host => host.Machine.Runs && host.Hypervisor.HasTask(vm));
 

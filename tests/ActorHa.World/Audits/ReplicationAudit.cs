@@ -19,12 +19,17 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
 
     private readonly HashSet<DateTimeOffset> _gone = [];
     private readonly List<VmSourceChanged> _stated = [];
+
+    /// <summary>For how many seconds on end each host's agent could have held its outdated disks, until that was long enough.</summary>
+    private readonly Dictionary<SimMember, int> _couldHoldFor = [];
+
+    private readonly SeenClockErrors _seenClocks = new(world, replication);
     private ImmutableSortedSet<DateTimeOffset> _newest = [];
     private ClusterConfig _config = ClusterConfig.None;
     private bool _isAccepted;
 
-    /// <summary>The clock error in the snapshot of the last takeover, which a run may replace before the VM starts.</summary>
-    private TimeSpan? _takenOverClockError;
+    /// <summary>The unknown clock error in the snapshot of the last takeover, which a run may replace before the VM starts.</summary>
+    private TimeSpan? _takenOverAhead;
 
     /// <summary>A person has moved the configuration, and the journal does not name that host as the source yet.</summary>
     private bool _isMovedByHand;
@@ -39,7 +44,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         if (changes is [.., var last])
         {
             _isMovedByHand = false;
-            _takenOverClockError = replication.PoolOf(World.Member(last.Host)).Disks[0]?.Snapshots.LastOrDefault()?.ClockError;
+            _takenOverAhead = _seenClocks.UnknownTo(World.Member(last.Host));
         }
         // In observe mode only people fail over. They may have run the VM on the old source again before an entry could say so.
         _isAccepted |= State.IsObserving && changes.Exists(change => LacksWrites(change.Host));
@@ -75,7 +80,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         if (first.IsForeign && !process.ByHand) Breach($"{vm} starts on {host.Name} on the disks of another guest");
         var lost = _newest.Except(first.Writes.Intersect(second.Writes));
         var newest = first.Snapshots.LastOrDefault();
-        var ahead = (_takenOverClockError ?? newest?.ClockError ?? TimeSpan.Zero) - host.Machine.WallError;
+        var ahead = (_takenOverAhead ?? _seenClocks.UnknownTo(host)) - host.Machine.WallError;
 
         // A single write, such as a rollback, is as far from the replica as the time since its snapshot.
         var sent = newest?.Snapshot.TakenAt - newest?.ClockError;
@@ -85,7 +90,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         Wrote(host);
         (_isAccepted, _newest) = (false, _newest.Except(lost));
         _stated.Clear();
-        _takenOverClockError = null;
+        _takenOverAhead = null;
     }
 
     public void Overwritten(SimMember host, int disk, SimVolume old, bool isByPeople)
@@ -111,7 +116,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         // A takeover that has moved the configuration has replaced the source, even if no majority can record its end.
         var isTakenOver = recorded?.Takeover?.Host == replication.Home.Name && replication.Home != host;
         var isSource = recorded?.Source == host.Name && !isTakenOver;
-        if (!isSource) return Exempt(Exemption.ReplicatedByPeople, isByPeople);
+        if (!isSource) return Exempt(Exemption.ReplicatedByPeople, isByPeople && _couldHoldFor.GetValueOrDefault(host) < NoticesWithin);
         return Exempt(Exemption.FailoverByHand, isByPeople && (State.IsObserving || _isMovedByHand));
     }
 
@@ -125,15 +130,32 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
 
     public void Tick()
     {
-        var (home, s) = (replication.Home, State);
         // A restore or a recovery may bring an older configuration back.
-        Follow(s.Config);
-        var works = home is { Mind: { View.Quorate: true, ReadOnly: null } mind, MindStuck: false, Machine.StorageStalls: false }
-            && mind.State.Index == s.Index && s is { IsObserving: false, Restored: 0 }
-            && s.Host(home.Name) is { IsLiving: true, IsClosed: false } && s.Config.Vms.ContainsKey(replication.Vm)
-            && !World.Journal.Faults.ContainsKey(home.Name);
+        Follow(State.Config);
+        var works = Works(replication.Home);
         foreach (var job in replication.Jobs.Where(job => job.ByPeopleFor is not null))
             job.ByPeopleFor = job.ByPeopleFor >= NoticesWithin ? null : (job.ByPeopleFor + 1) * (works ? 1 : 0);
+        foreach (var host in World.Hosts)
+        {
+            var readsDisks = Works(host) && !host.Machine.LacksPool;
+            CountTowardsHold(host, readsDisks);
+            _seenClocks.Tick(host, readsDisks && works);
+        }
+    }
+
+    private bool Works(SimMember host) =>
+        host is { Mind: { View.Quorate: true, ReadOnly: null } mind, MindStuck: false, Machine: { Runs: true, StorageStalls: false } }
+        && mind.State.Index == State.Index && State is { IsObserving: false, Restored: 0 }
+        && State.Host(host.Name) is { IsLiving: true, IsClosed: false } && State.Config.Vms.ContainsKey(replication.Vm)
+        && !World.Journal.Faults.ContainsKey(host.Name);
+
+    /// <summary>A hold outlasts observe mode and the guest's release.</summary>
+    private void CountTowardsHold(SimMember host, bool readsDisks)
+    {
+        var seconds = _couldHoldFor.GetValueOrDefault(host);
+        var needsHold = IsOutdated(host) || (seconds >= NoticesWithin && !State.Config.Vms.ContainsKey(replication.Vm));
+        var goesOn = readsDisks || seconds >= NoticesWithin;
+        _couldHoldFor[host] = needsHold && goesOn && State.Restored == 0 ? seconds + 1 : 0;
     }
 
     private void Follow(ClusterConfig config)

@@ -37,18 +37,12 @@ internal static class ReplicationStories
             case Word.Filled: mail.Zfs.Fill(w.Number(2) / 100); break;
             case Word.Volume: mail.Zfs.WholeVolume = w.Seconds(2); break;
             case Word.Lose: mail.PoolOf(w.MemberAt(2)).Disks[1] = null; break;
-            case Word.Pruned: Prune(w.MemberAt(2)); break;
+            case Word.Pruned: mail.Zfs.Guests.ForEach(guest => guest.LoseSnapshots(w.MemberAt(2))); break;
             case Word.Reused: mail.ReuseId(); break;
             case Word.Cleared: mail.RemoveForeign(w.MemberAt(2)); break;
             case Word.Enable: mail.Jobs.ForEach(job => job.Switch(on: true, isByPeople: true)); break;
             case Word.Disable: mail.Jobs.Single(job => job.Target == w.MemberAt(2)).Switch(on: false, isByPeople: true); break;
             case Word.Discard: world.Admin.Command(new DiscardCopy(mail.Vm, Kept(), "operator")); break;
-        }
-
-        void Prune(SimMember host)
-        {
-            foreach (var disks in mail.Zfs.Guests.Select(guest => guest.PoolOf(host).Disks))
-                for (var i = 0; i < disks.Length; i++) disks[i] = disks[i]! with { Snapshots = [] };
         }
 
         string Kept() => world.Hosts.SelectMany(host => mail.PoolOf(host).Kept.Keys).FirstOrDefault()

@@ -102,13 +102,26 @@ public sealed class SimReplication
                 (pool.Disks[1], pool.LacksADiskSince) = (null, _world.Time.Now);
     }
 
-    /// <summary>The guest is new, and has the ID of a destroyed one whose replicas were sent five minutes ago.</summary>
+    /// <summary>The guest is new, and has the ID of a destroyed one.</summary>
     public void ReuseId()
+    {
+        Array.Fill(PoolOf(Home).Disks, SimVolume.Empty with { Number = ++_volumes });
+        foreach (var job in Jobs) LeaveForeign(job.Target);
+    }
+
+    /// <summary>In the place of its replica, a host has that of a destroyed guest, which was sent five minutes ago.</summary>
+    public void LeaveForeign(SimMember host)
     {
         var sent = _world.Wall - TimeSpan.FromMinutes(5);
         var snapshot = new SimSnapshot(new($"__replicate_{Jobs[0].Id}_{sent.ToUnixTimeSeconds()}__", sent), Jobs[0].Id, TimeSpan.Zero);
-        Array.Fill(PoolOf(Home).Disks, SimVolume.Empty with { Number = ++_volumes });
-        foreach (var job in Jobs) Array.Fill(PoolOf(job.Target).Disks, SimVolume.Empty.With(snapshot) with { IsForeign = true });
+        Array.Fill(PoolOf(host).Disks, SimVolume.Empty.With(snapshot) with { IsForeign = true, Number = ++_volumes });
+    }
+
+    /// <summary>A host's disks lose all their snapshots.</summary>
+    public void LoseSnapshots(SimMember host)
+    {
+        var disks = PoolOf(host).Disks;
+        for (var disk = 0; disk < 2; disk++) disks[disk] = disks[disk] is { } volume ? volume with { Snapshots = [] } : null;
     }
 
     /// <summary>A person destroys a host's volumes of the guest that had its ID before, and has the jobs run now.</summary>
@@ -137,7 +150,7 @@ public sealed class SimReplication
         if (host != Home || IsLocked || pool.Hold is not null || host.Machine.LacksPool) return;
         _world.Audit.Choices.Overruled(Vm);
         Write(host);
-        for (var disk = 0; disk < 2; disk++) pool.Disks[disk] = pool.Disks[disk] is { } volume ? volume with { Snapshots = [] } : null;
+        LoseSnapshots(host);
     }
 
     /// <summary>Holds a new snapshot of a host's disks.</summary>

@@ -53,6 +53,14 @@ public sealed class SimZfs(WorldModel world)
         foreach (var host in world.Hosts) _sizes[host] = (long)(Used(host) / share);
     }
 
+    /// <summary>Other data leaves a pool only the room of so many volumes. Returns what removes that data.</summary>
+    public Action LeaveRoom(SimMember host, int volumes)
+    {
+        var size = SizeOf(host);
+        _sizes[host] = Used(host) + (volumes * VolumeSize);
+        return () => _sizes[host] = Math.Max(size, SizeOf(host));
+    }
+
     /// <summary>Whether a copy of so many volumes would fit, after so many others were destroyed.</summary>
     internal bool Fits(SimMember host, int volumes, int destroyed) =>
         ReplicationFacts.HasRoom([volumes * VolumeSize], Free(host) + (destroyed * VolumeSize), SizeOf(host));
