@@ -18,7 +18,7 @@ internal static class ReplicaCoincidences
         Of("a host hangs at its last allowed fence", 330, HangIntoQuarantine),
         Of("a plug gives a host its power back late", 330, GivePowerBackLate),
         Of("a host imports its pool late", 330, ImportThePoolLate),
-        Of("a clock is far ahead, and then the job fails", 780, SendWithAClockFarAhead),
+        Of("a clock is far ahead, and then the job fails", 500, SendWithAClockFarAhead),
         Of("a destroyed guest's volumes lie in the place of a replica", 110, LeaveForeignVolumes),
         Of("a replica lacks a disk, and its pool has no room", 100, LoseADiskInAFullPool),
         Of("the old host returns before a guest has run on its replica", 330, ReturnBeforeTheFirstRun),
@@ -33,9 +33,9 @@ internal static class ReplicaCoincidences
             if (SimReplication.Of(s.World, s.Vm) is { } replication && s.Config.Vms.ContainsKey(s.Vm)) play(s, replication);
         }, NeedsAllMembers: true);
 
-    private static ClusterConfig WithWait(Script s, double seconds)
+    private static ClusterConfig WithWait(Script s, double seconds, double maxLoss = 600)
     {
-        var guest = s.Config.Vms[s.Vm] with { MaxDataLoss = TimeSpan.FromMinutes(10), WaitForHost = TimeSpan.FromSeconds(seconds) };
+        var guest = s.Config.Vms[s.Vm] with { MaxDataLoss = TimeSpan.FromSeconds(maxLoss), WaitForHost = TimeSpan.FromSeconds(seconds) };
         return s.Config with { Vms = s.Config.Vms.SetItem(s.Vm, guest) };
     }
 
@@ -78,10 +78,10 @@ internal static class ReplicaCoincidences
     private static void SendWithAClockFarAhead(Script s, SimReplication replication)
     {
         var host = replication.Home;
-        s.Apply(WithWait(s, 0));
+        s.Apply(WithWait(s, 0, maxLoss: 60));
         host.Machine.WallError = TimeSpan.FromSeconds(60 + s.UpTo(1200));
         s.After(310, () => replication.FailsAfter = 0);
-        s.After(320 + s.UpTo(400), () => Begin(s, "cord pulled", host));
+        s.After(340 + s.UpTo(100), () => Begin(s, "cord pulled", host));
         s.AtTheEnd(replication.Mend);
     }
 

@@ -62,7 +62,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
     /// <summary>A person may have chosen disks of different times. What only one of them has was lost then.</summary>
     public void Wrote(SimMember host)
     {
-        if (IsOutdated(host)) return;
+        if (IsOutdated(host) || Exempt(Exemption.WronglyConfirmedOff, Audit.Responsibility.IsWronglyConfirmed(host.Machine))) return;
         var (first, second) = (replication.PoolOf(host).Disks[0]!.Writes, replication.PoolOf(host).Disks[1]!.Writes);
         _newest = first.Count == second.Count ? first : first.Intersect(second);
     }

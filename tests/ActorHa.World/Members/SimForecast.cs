@@ -33,7 +33,8 @@ public static class SimForecast
     /// <summary>The voters whose etcd would not answer a member now.</summary>
     internal static List<MemberName> SilentVotersOf(WorldModel world, SimMember member)
     {
-        bool Responds(SimMember voter) => voter is { EtcdUp: true, Machine.Runs: true } && world.Network.Linked(member, voter);
+        bool Responds(SimMember voter) =>
+            voter is { EtcdUp: true, Machine: { Runs: true, Booted: true } } && world.Network.Linked(member, voter);
         return [.. world.Members.Where(voter => voter.IsVoter && !Responds(voter)).Select(voter => voter.Name)];
     }
 }

@@ -20,7 +20,7 @@ internal sealed class FailedHosts(WorldModel world) : AuditPart(world)
             case VmAssigned taken: _failedOn.Remove((taken.Vm, taken.Host)); break;
             case VmAdopted adopted: _failedOn.Remove((adopted.Vm, adopted.Host)); break;
             case VmHandedOver handed: _failedOn.Remove((handed.Vm, handed.Host)); break;
-            case VmWanted wanted when entry.Command == "vm start": Forget(wanted.Vm); break;
+            case VmWanted wanted when entry.Command is "vm start" or "use copy": Forget(wanted.Vm); break;
             case VmMoveOrdered move when entry.Command == "vm move": Forget(move.Vm); break;
             case JournalRestored or ConfigurationApplied or ClusterStopBegan or ProtectionBegan: _failedOn.Clear(); break;
         }
