@@ -22,6 +22,6 @@ nav:
   - Set up: [install.md, install-by-hand.md, witness.md, selftest.md]
   - Operate: [operate.md, monitoring.md, upgrade.md, alarms/README.md, recover.md]
   - Reference: [commands.md, guests.md, fencing.md, watchdog.md, network.md, storage.md, replication.md, proxmox.md, libvirt.md, glossary.md]
-  - What to expect: [everyday.md, life.md, performance.md]
+  - What to expect: [everyday.md, performance.md]
   - For developers: [internals/README.md, internals/architecture.md, internals/safety.md, internals/timing.md, internals/develop.md,
       internals/decisions/README.md]

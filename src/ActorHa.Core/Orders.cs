@@ -18,16 +18,18 @@ public sealed record Orders(
     /// <summary>Former VMs that <see cref="KillAll"/> does not include.</summary>
     public ImmutableSortedSet<VmName> Spared { get; init; } = [];
 
-    /// <summary>The orders that follow from the state.</summary>
-    public static Orders Of(ClusterState s, View v)
+    /// <summary>The orders that follow from the state. They share with the earlier ones whatever has not changed.</summary>
+    public static Orders Of(ClusterState s, View v, Orders? earlier = null)
     {
+        var earlierVms = (earlier ?? Nothing).Vms;
+
         // No VM has an owner or a permission then, so each is only watched.
-        if (s.IsObserving) return Nothing with { Vms = VmOrders(s, v) };
+        if (s.IsObserving) return Nothing with { Vms = VmOrders(s, v, earlierVms) };
         // A host that finds its own boot recorded as ended kills all its VMs at once, because they may be running elsewhere.
         var isThisBoot = v.IsHost && s.Host(v.Self).Boot == v.Boot;
         var over = isThisBoot && s.Host(v.Self) is { IsLiving: false, Joined.Number: > 0 };
         if (over || v.Replaced) return Nothing with { KillAll = true, Spared = GiveBackRules.Spared(s, v) };
-        return new(VmOrders(s, v), FenceOrders(s, v), false);
+        return new(VmOrders(s, v, earlierVms), FenceOrders(s, v), false);
     }
 
     /// <summary>
@@ -40,28 +42,38 @@ public sealed record Orders(
         return !v.OnWithoutQuorum.IsEmpty || MigrationOrders.NeedsFastProbes(s, v.Self);
     }
 
-    private static ImmutableSortedDictionary<VmName, VmOrder> VmOrders(ClusterState s, View v)
+    private static ImmutableSortedDictionary<VmName, VmOrder> VmOrders(
+        ClusterState s, View v, ImmutableSortedDictionary<VmName, VmOrder> earlier)
     {
-        var orders = ImmutableSortedDictionary.CreateBuilder<VmName, VmOrder>();
-        if (!v.IsHost) return orders.ToImmutable();
+        if (!v.IsHost) return Nothing.Vms;
+        var orders = earlier.ToBuilder();
+        var known = new VmCursor<VmOrder>([.. earlier]);
         foreach (var (vm, state) in s.Derived.Vms)
         {
-            var operation = s.OperationOf(state);
-            var runsHere = state.Active && s.Owns(v.Self, state);
-            var move = runsHere && state.MoveTo is not null ? state.Move : null;
-            var restart = runsHere ? state.Health?.Restart : null;
-            long?[] scanRequests = [state.Search?.Index, operation?.Index, move?.Index, restart?.Index];
-            var awaitsOperation = operation is { IsEnding: true } || operation?.Involves(s, v.Self) == true;
-            orders[vm] = OrderFor(s, v, vm, state) with
-            {
-                Added = state.Added,
-                Search = scanRequests.Max() ?? 0,
-                IsPolled = move is not null || awaitsOperation,
-                Migration = MigrationOrders.For(s, v, vm, state),
-                Replication = ReplicationFor(s, v, vm, state),
-            };
+            var order = WholeOrderFor(s, v, vm, state);
+            if (order != known.Find(vm)) orders[vm] = order;
         }
-        return orders.ToImmutable();
+        if (orders.Count > s.Vms.Count) orders.RemoveRange(earlier.Keys.Except(s.Vms.Keys));
+        return orders.Count > 0 ? orders.ToImmutable() : Nothing.Vms;
+    }
+
+    private static VmOrder WholeOrderFor(ClusterState s, View v, VmName vm, VmState state)
+    {
+        var operation = s.OperationOf(state);
+        var runsHere = state.Active && s.Owns(v.Self, state);
+        var move = runsHere && state.MoveTo is not null ? state.Move : null;
+        var restart = runsHere ? state.Health?.Restart : null;
+        var forRunningGuest = Math.Max(move?.Index ?? 0, restart?.Index ?? 0);
+        var forWaitingWork = Math.Max(state.Search?.Index ?? 0, operation?.Index ?? 0);
+        var awaitsOperation = operation is { IsEnding: true } || operation?.Involves(s, v.Self) == true;
+        return OrderFor(s, v, vm, state) with
+        {
+            Added = state.Added,
+            Search = Math.Max(forRunningGuest, forWaitingWork),
+            IsPolled = move is not null || awaitsOperation,
+            Migration = MigrationOrders.For(s, v, vm, state),
+            Replication = ReplicationFor(s, v, vm, state),
+        };
     }
 
     private static ReplicationOrder? ReplicationFor(ClusterState s, View v, VmName vm, VmState state)

@@ -17,6 +17,7 @@ public sealed class ExemptionStoryTests
         [Exemption.PlainQemuRanBefore] = "a running guest is added as a plain QEMU VM",
         [Exemption.DiskUnderTwoNames] = "a person starts a VM on a second name of another VM's disk",
         [Exemption.OldDiskRunByPeople] = "under maintenance people run a guest on the disk that it had left",
+        [Exemption.UnvouchedCopyChosen] = "unvouched-volumes-are-chosen",
         [Exemption.ReplicatedByPeople] = "a-job-overwrites-in-observe-mode",
         [Exemption.FailoverByHand] = "nothing-is-held-in-observe-mode",
         [Exemption.ForcedPowerOff] = "a host is powered off by force under an unmanaged guest",

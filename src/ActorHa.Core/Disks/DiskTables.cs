@@ -35,6 +35,9 @@ internal sealed class DiskTables
             from disk in NeededBy(use.Vm).Names
             select (Disk: disk, use.Vm)).ToLookup(need => need.Disk, need => need.Vm);
         Shared = [.. config.Vms.Keys.SelectMany(vm => SharedBy(vm).Names.Select(disk => (disk, vm.Value)))];
+        var claims = Needs.SelectMany(vm => vm.Value.Names.Select(disk => (Disk: disk, Vm: vm.Key)))
+            .Concat(Users.SelectMany(users => users.Value.Select(vm => (Disk: users.Key, Vm: vm))));
+        AreDisjoint = claims.Distinct().CountBy(claim => claim.Disk).All(claimants => claimants.Value == 1);
     }
 
     /// <summary>The disks that each VM's next start would write to.</summary>
@@ -48,6 +51,9 @@ internal sealed class DiskTables
 
     /// <summary>The drives that the hypervisor marks as shared, each with a VM that has it.</summary>
     public (string Disk, string Guest)[] Shared { get; }
+
+    /// <summary>Whether no disk is needed or used by two VMs. On such a site, a waiting VM costs no lookup of its disks.</summary>
+    public bool AreDisjoint { get; }
 
     /// <summary>The tables for this state and view. They are the earlier ones if nothing that they follow from has changed.</summary>
     public static DiskTables Of(ClusterState s, View v, DiskTables? earlier)

@@ -31,6 +31,7 @@ internal sealed class DiskUsers
     private readonly ClusterState _state;
     private readonly ILookup<string, DiskConflict> _unmanaged;
     private readonly KeyValuePair<VmName, VmState>[] _unsettled;
+    private readonly bool _mayConflict;
 
     /// <summary>Computes them for one state and one reading of the hypervisors' configurations.</summary>
     public DiskUsers(ClusterState s, DiskTables tables)
@@ -43,7 +44,8 @@ internal sealed class DiskUsers
             from disk in DisksOf(guest)
             select new DiskConflict(disk, default, host) { Unmanaged = guest }).ToLookup(conflict => conflict.Disk);
         _unsettled = Array.FindAll(s.Derived.Vms, vm => vm.Value.Unsettled is not null);
-        var withSeveralUsers = tables.Users.Where(users => users.Value.Count > 1 || _unmanaged.Contains(users.Key));
+        _mayConflict = !tables.AreDisjoint || _unmanaged.Count > 0;
+        var withSeveralUsers = _mayConflict ? tables.Users.Where(users => users.Value.Count > 1 || _unmanaged.Contains(users.Key)) : [];
         Alarms = [.. withSeveralUsers.SelectMany(users => TwoWriters(users.Key, users.Value)), .. OnOneSharedDrive()];
     }
 
@@ -60,7 +62,7 @@ internal sealed class DiskUsers
         Tables.Users.ContainsKey(disk) || Tables.Needs.Any(vm => vm.Value.Has(disk) || Tables.SharedBy(vm.Key).Has(disk)));
 
     /// <summary>The first of those that another VM may write to; null = all are free.</summary>
-    public DiskConflict? Conflict(VmName vm) => Conflict(vm, NeededBy(vm));
+    public DiskConflict? Conflict(VmName vm) => _mayConflict ? Conflict(vm, NeededBy(vm)) : null;
 
     /// <summary>The same for a start with these disks.</summary>
     public DiskConflict? Conflict(VmName vm, DiskSet disks)

@@ -24,7 +24,7 @@ internal sealed class OrderPublisher(DecisionContext context, AppliedJournal jou
         if (inputs.IsSameAs(_inputs) && !dependsOnTime) return;
         _inputs = dependsOnTime ? NoInputs : inputs;
 
-        var orders = Orders.Of(journal.State, context.View);
+        var orders = Orders.Of(journal.State, context.View, _published);
         if (IsPublished(orders)) return;
 
         // An order to kill all VMs lasts as long as the agent's process. It would also end the guests that this host now gets.
@@ -45,7 +45,7 @@ internal sealed class OrderPublisher(DecisionContext context, AppliedJournal jou
     private bool IsPublished(Orders orders) =>
         orders.KillAll == _published.KillAll
         && orders.Spared.SequenceEqual(_published.Spared)
-        && orders.Vms.SequenceEqual(_published.Vms)
+        && ReferenceEquals(orders.Vms, _published.Vms)
         && orders.Fences.SequenceEqual(_published.Fences);
 
     private readonly record struct Inputs(ClusterState State, ImmutableSortedSet<long> OwnEntries, bool IsQuorate)

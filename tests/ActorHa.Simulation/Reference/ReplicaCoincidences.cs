@@ -17,8 +17,9 @@ internal static class ReplicaCoincidences
     [
         Of("a host hangs at its last allowed fence", 330, HangIntoQuarantine),
         Of("a plug gives a host its power back late", 330, GivePowerBackLate),
+        Of("a dead host's power-on waits for the QDevice", 330, PowerOnWithoutQDevice),
         Of("a host imports its pool late", 330, ImportThePoolLate),
-        Of("a clock is far ahead, and then the job fails", 500, SendWithAClockFarAhead),
+        Of("a host that is lost has sent with a clock that is far ahead", 240, SendWithAClockFarAhead),
         Of("a destroyed guest's volumes lie in the place of a replica", 110, LeaveForeignVolumes),
         Of("a replica lacks a disk, and its pool has no room", 100, LoseADiskInAFullPool),
         Of("the old host returns before a guest has run on its replica", 330, ReturnBeforeTheFirstRun),
@@ -33,9 +34,9 @@ internal static class ReplicaCoincidences
             if (SimReplication.Of(s.World, s.Vm) is { } replication && s.Config.Vms.ContainsKey(s.Vm)) play(s, replication);
         }, NeedsAllMembers: true);
 
-    private static ClusterConfig WithWait(Script s, double seconds, double maxLoss = 600)
+    private static ClusterConfig WithWait(Script s, double seconds)
     {
-        var guest = s.Config.Vms[s.Vm] with { MaxDataLoss = TimeSpan.FromSeconds(maxLoss), WaitForHost = TimeSpan.FromSeconds(seconds) };
+        var guest = s.Config.Vms[s.Vm] with { MaxDataLoss = TimeSpan.FromMinutes(10), WaitForHost = TimeSpan.FromSeconds(seconds) };
         return s.Config with { Vms = s.Config.Vms.SetItem(s.Vm, guest) };
     }
 
@@ -45,12 +46,11 @@ internal static class ReplicaCoincidences
         s.After(1, () => Begin(s, "hung", replication.Home));
     }
 
-    /// <summary>The host's supply is dead, so that its meter shows nothing of the power-on.</summary>
     private static void GivePowerBackLate(Script s, SimReplication replication)
     {
         var host = replication.Home;
         s.Apply(WithWait(s, s.Pick(60, 180)));
-        s.After(1, () => Begin(s, "cord pulled", host));
+        s.After(1, () => Begin(s, "hung", host));
         s.World.OnStep += SilenceAfterTheProof;
         s.AtTheEnd(() => s.World.OnStep -= SilenceAfterTheProof);
 
@@ -60,6 +60,13 @@ internal static class ReplicaCoincidences
             s.World.OnStep -= SilenceAfterTheProof;
             Begin(s, "chassis silent", host, seconds: 30 + s.UpTo(120));
         }
+    }
+
+    /// <summary>The host's meter shows nothing of the power-on.</summary>
+    private static void PowerOnWithoutQDevice(Script s, SimReplication replication)
+    {
+        Begin(s, "QDevice dead", replication.Home, seconds: 60 + s.UpTo(100));
+        s.After(10, () => Begin(s, "cord pulled", replication.Home));
     }
 
     private static void ImportThePoolLate(Script s, SimReplication replication)
@@ -78,11 +85,10 @@ internal static class ReplicaCoincidences
     private static void SendWithAClockFarAhead(Script s, SimReplication replication)
     {
         var host = replication.Home;
-        s.Apply(WithWait(s, 0, maxLoss: 60));
-        host.Machine.WallError = TimeSpan.FromSeconds(60 + s.UpTo(1200));
-        s.After(310, () => replication.FailsAfter = 0);
-        s.After(340 + s.UpTo(100), () => Begin(s, "cord pulled", host));
-        s.AtTheEnd(replication.Mend);
+        s.Apply(WithWait(s, 0));
+        host.Machine.WallError = TimeSpan.FromSeconds(40 + s.UpTo(s.Pick(60, 1200)));
+        replication.RunNow();
+        s.After(120 + s.UpTo(60), () => Begin(s, "cord pulled", host));
     }
 
     private static void LeaveForeignVolumes(Script s, SimReplication replication)
@@ -111,10 +117,10 @@ internal static class ReplicaCoincidences
 
     private static void ReturnBeforeTheFirstRun(Script s, SimReplication replication)
     {
-        var host = replication.Home;
+        var (host, other) = (replication.Home, s.World.OtherHost(replication.Home, salt: 0));
         s.Apply(WithWait(s, 0));
-        s.Meanwhile(s.World.OtherHost(host, salt: 0).Machine.CannotStart, s.Vm);
         s.After(1, () => Begin(s, "cord pulled", host, Failover + s.UpTo(20)));
+        s.When(() => replication.Home == other, () => s.Meanwhile(other.Machine.CannotStart, s.Vm), tries: 30_000, every: 0.002);
     }
 
     private static void SendOverUnsentWrites(Script s, SimReplication replication)

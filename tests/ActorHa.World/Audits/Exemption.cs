@@ -28,6 +28,7 @@ public sealed class Exemption
     public static Exemption DiskUnderTwoNames { get; } = new(People);
     public static Exemption OldDiskRunByPeople { get; } = new(People);
     public static Exemption ReplicatedByPeople { get; } = new(People);
+    public static Exemption UnvouchedCopyChosen { get; } = new(People);
     public static Exemption FailoverByHand { get; } = new(People);
     public static Exemption ForcedPowerOff { get; } = new(People);
     public static Exemption PlacedByPeople { get; } = new(People);

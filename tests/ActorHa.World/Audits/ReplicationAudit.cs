@@ -28,6 +28,11 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
     private ClusterConfig _config = ClusterConfig.None;
     private bool _isAccepted;
 
+    /// <summary>A source has vouched for the guest's volumes since it was last added to the configuration.</summary>
+    private bool _isVouched;
+
+    private bool _hasChosenUnvouched;
+
     /// <summary>The unknown clock error in the snapshot of the last takeover, which a run may replace before the VM starts.</summary>
     private TimeSpan? _takenOverAhead;
 
@@ -37,7 +42,10 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
     public void Committed(JournalEntry entry)
     {
         foreach (var applied in entry.Events.OfType<ConfigurationApplied>()) Follow(applied.Config);
-        _isAccepted |= entry.Command == "use copy" && entry.Events.OfType<VmWanted>().Any(e => e.Vm == replication.Vm);
+        var isChoice = entry.Command == "use copy" && entry.Events.OfType<VmWanted>().Any(e => e.Vm == replication.Vm);
+        _isAccepted |= isChoice;
+        if (isChoice) _hasChosenUnvouched = !_isVouched;
+        _isVouched |= entry.Events.OfType<VmVolumesVouched>().Any(e => e.Vm == replication.Vm && !e.Vouched.Volumes.IsEmpty);
         var changes = entry.Events.OfType<VmSourceChanged>().Where(e => e.Vm == replication.Vm).ToList();
         _stated.AddRange(changes);
         _withinBound.AddRange(changes.Where(e => e.Loss <= _config.Vms.GetValueOrDefault(e.Vm)?.MaxDataLoss).Select(e => e.At));
@@ -77,7 +85,12 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
         }
 
         if (process.ByHand && IsOutdated(host)) return;
-        if (first.IsForeign && !process.ByHand) Breach($"{vm} starts on {host.Name} on the disks of another guest");
+        if (first.IsForeign && !process.ByHand)
+        {
+            if (Exempt(Exemption.UnvouchedCopyChosen, _hasChosenUnvouched)) replication.AdoptForeign(host);
+            else Breach($"{vm} starts on {host.Name} on the disks of another guest");
+        }
+
         var lost = _newest.Except(first.Writes.Intersect(second.Writes));
         var newest = first.Snapshots.LastOrDefault();
         var ahead = (_takenOverAhead ?? _seenClocks.UnknownTo(host)) - host.Machine.WallError;
@@ -161,6 +174,7 @@ internal sealed class ReplicationAudit(WorldModel world, SimReplication replicat
     private void Follow(ClusterConfig config)
     {
         replication.Configured(_config, config);
+        _isVouched &= _config.Vms.ContainsKey(replication.Vm);
         _config = config;
     }
 

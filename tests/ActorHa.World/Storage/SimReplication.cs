@@ -117,6 +117,13 @@ public sealed class SimReplication
         Array.Fill(PoolOf(host).Disks, SimVolume.Empty.With(snapshot) with { IsForeign = true, Number = ++_volumes });
     }
 
+    /// <summary>A host's volumes of a destroyed guest are this guest's from now on.</summary>
+    internal void AdoptForeign(SimMember host)
+    {
+        var disks = PoolOf(host).Disks;
+        for (var disk = 0; disk < 2; disk++) disks[disk] = disks[disk]! with { IsForeign = false };
+    }
+
     /// <summary>A host's disks lose all their snapshots.</summary>
     public void LoseSnapshots(SimMember host)
     {
@@ -139,6 +146,9 @@ public sealed class SimReplication
         FailsAfter = null;
         foreach (var job in Jobs.Where(job => job.Failure is not null)) job.Due = default;
     }
+
+    /// <summary>A person has all jobs run now.</summary>
+    public void RunNow() => Jobs.ForEach(job => job.Due = default);
 
     /// <summary>
     /// A person rolls the stopped guest back, or restores it. That changes its disks, and removes the snapshots of its jobs. It fails

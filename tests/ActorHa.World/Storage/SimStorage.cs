@@ -40,7 +40,7 @@ public sealed class SimStorage(WorldModel world)
 
     /// <summary>Whether they have a disk in common, under whatever name.</summary>
     public static bool Overlap(DiskSet? one, DiskSet? other) =>
-        one is not null && other is not null && one.Names.Select(RealName).Intersect(other.Names.Select(RealName)).Any();
+        one is not null && other is not null && one.Names.Any(name => other.Names.Any(each => RealName(each) == RealName(name)));
 
     /// <summary>What a disk is, under each of its names.</summary>
     public static string IdOf(string disk) => $"wwid-{RealName(disk)}";
