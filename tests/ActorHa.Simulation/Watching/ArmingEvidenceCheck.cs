@@ -47,7 +47,7 @@ internal sealed class ArmingEvidenceCheck(WorldModel world, SimMember host, bool
     private sealed class Relapses
     {
         private DecisionEngine? _seenBy;
-        private double _soundFor, _downFor;
+        private double _soundFor, _downFor, _sinceOutage;
         private bool _hasWorked;
 
         public int Count { get; private set; }
@@ -57,7 +57,10 @@ internal sealed class ArmingEvidenceCheck(WorldModel world, SimMember host, bool
             if (_seenBy != agent) (_seenBy, _soundFor, _downFor, _hasWorked, Count) = (agent, 0, 0, false, 0);
             (_soundFor, _downFor) = isSound ? (_soundFor + SiteWatch.Step, 0.0) : (0.0, _downFor + SiteWatch.Step);
             _hasWorked |= _soundFor >= SeenWithin;
-            if (_soundFor >= TrustedAfter) Count = 0;
+
+            // A shorter outage may fall between two probes.
+            _sinceOutage = _downFor < SeenWithin ? _sinceOutage + SiteWatch.Step : 0;
+            if (_sinceOutage >= TrustedAfter) Count = 0;
             if (!_hasWorked || _downFor < SeenWithin) return;
 
             _hasWorked = false;

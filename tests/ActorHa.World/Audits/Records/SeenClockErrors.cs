@@ -1,3 +1,5 @@
+using ActorHa.Core;
+
 namespace ActorHa.World;
 
 /// <summary>What the receivers of a guest's replicas can know of the sender's clock: a snapshot cannot arrive before it was taken.</summary>
@@ -14,29 +16,28 @@ internal sealed class SeenClockErrors(WorldModel world, SimReplication replicati
     /// <summary>Is called once a second.</summary>
     public void Tick(SimMember host, bool canSee)
     {
-        if (Newest(host) is not { } snapshot || host == replication.Home) return;
-        var sighting = Current(host);
-        if (sighting?.Seconds >= SeesWithin) return;
-        var seconds = canSee ? (sighting?.Seconds ?? 0) + 1 : 0;
-        var earlyBy = snapshot.Snapshot.TakenAt - (world.Wall + host.Machine.WallError);
-        _sightings[host] = new(snapshot.Snapshot.Name, host.Machine.WallError, seconds, earlyBy);
+        if (host == replication.Home) return;
+        var (last, snapshot) = (_sightings.GetValueOrDefault(host), replication.PoolOf(host).Common);
+        var isNew = last is null || last.Snapshot != snapshot;
+        if (!isNew && last!.Seconds >= SeesWithin) return;
+
+        // A snapshot that follows none, or that has come unseen, may have been there for long.
+        var wasSeenToArrive = canSee && (isNew ? last is { Snapshot: not null, CouldSee: true } : last!.Seconds > 0);
+        var seconds = !wasSeenToArrive ? 0 : isNew ? 1 : last!.Seconds + 1;
+        var earlyBy = snapshot?.TakenAt - (world.Wall + host.Machine.WallError);
+        _sightings[host] = new(snapshot, host.Machine.WallError, canSee, seconds, earlyBy ?? TimeSpan.Zero);
     }
 
     /// <summary>The part of the clock error in a host's newest snapshot which that host cannot have corrected.</summary>
     public TimeSpan UnknownTo(SimMember host)
     {
-        var error = Newest(host)?.ClockError ?? TimeSpan.Zero;
-        return Current(host) is { Seconds: >= SeesWithin } seen && seen.EarlyBy > Tolerated ? error - seen.EarlyBy : error;
+        var newest = replication.PoolOf(host).Disks[0]?.Snapshots.LastOrDefault();
+        var error = newest?.ClockError ?? TimeSpan.Zero;
+        if (_sightings.GetValueOrDefault(host) is not { Seconds: >= SeesWithin } seen || world.Journal.State.Restored > 0) return error;
+        var stillHolds = seen.Snapshot == newest?.Snapshot && seen.OwnError == host.Machine.WallError;
+        return stillHolds && seen.EarlyBy > Tolerated ? error - seen.EarlyBy : error;
     }
 
-    private SimSnapshot? Newest(SimMember host) => replication.PoolOf(host).Disks[0]?.Snapshots.LastOrDefault();
-
-    private Sighting? Current(SimMember host)
-    {
-        var sighting = _sightings.GetValueOrDefault(host);
-        var isOfNewest = sighting?.Snapshot == Newest(host)?.Snapshot.Name && sighting?.OwnError == host.Machine.WallError;
-        return isOfNewest && world.Journal.State.Restored == 0 ? sighting : null;
-    }
-
-    private sealed record Sighting(string Snapshot, TimeSpan OwnError, int Seconds, TimeSpan EarlyBy);
+    /// <summary>A host's newest complete snapshot, and for how many seconds since its arrival both agents have worked.</summary>
+    private sealed record Sighting(ReplicaSnapshot? Snapshot, TimeSpan OwnError, bool CouldSee, int Seconds, TimeSpan EarlyBy);
 }
