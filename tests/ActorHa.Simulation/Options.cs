@@ -11,7 +11,7 @@ public sealed class Options
           --story NAME                    print a scenario of tests/ActorHa.Scenarios, or of a file
           --rewrite                       write the present output into all scenarios, and print each distinct change once
           --everyday [PART…] [--sample N] everyday events on unattended sites, with and without ActorHa: all, those with each PART in
-                                          their names, or N of them. --story prints them; --rewrite updates docs/everyday.md
+                                          their names, or N of them. --story prints them; --rewrite updates their pages
           --seeds N [--from S] [--noise]  run N seeds; with --noise only jitter, loss, starvation and a restarted switch, which may fence nobody
           --seed N [--story]              repeat one seed exactly, and print it as a scenario
           --for 1h [--from S]             run seeds for a time (s, m, h)

@@ -37,9 +37,8 @@ internal static class CommandReference
         var arguments = Arguments(command).Select(ManPage.Usage);
         var commonOptions = Options(command).Where(option => common.Contains(Line(option))).Select(option => $"[{Usage(option)}]");
         var usage = string.Join(' ', arguments.Concat(commonOptions));
-        var more = Options(command).Count() > commonOptions.Count() ? " [OPTIONS]" : "";
-        yield return $"## {name}";
-        yield return usage.Length == 0 ? Sentence(command) : $"`{name} {usage}{more}`: {Sentence(command)}";
+        yield return $"## `{$"{name} {usage}".TrimEnd()}`";
+        yield return Sentence(command);
         yield return string.Join('\n', Parameters(command).Except(common));
     }
 

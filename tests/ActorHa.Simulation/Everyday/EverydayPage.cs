@@ -1,41 +1,55 @@
 namespace ActorHa.Simulation.Everyday;
 
-/// <summary>The tables of docs/everyday.md, which are made from the results of all cases.</summary>
+/// <summary>The tables of the manual's page, and of that of the other sites. They are made from the results of all cases.</summary>
 internal static class EverydayPage
 {
-    private const string Page = "docs/everyday.md";
     private const string Marker = "The rest of this page is written by `ops/simulate --everyday --rewrite`.";
 
-    /// <summary>Whether the page shows these results, and each price still occurs. With <c>--rewrite</c> it is written first.</summary>
+    /// <summary>Whether the pages show these results, and each price still occurs. With <c>--rewrite</c> they are written first.</summary>
     public static bool Check(List<Comparison> results, Options options)
     {
-        var file = Path.Combine(options.Repository, Page);
-        var page = File.ReadAllText(file).ReplaceLineEndings("\n");
-        var current = $"{page.Split(Marker)[0]}{Marker}\n{string.Join('\n', Lines(results))}\n";
-        if (options.Has("rewrite")) File.WriteAllText(file, page = current);
-
+        var sites = EverydaySite.All.ToLookup(site => site.IsReference);
         var faults = Price.All.Except(PricesOf(results)).Select(price => $"no case has the price \"{price.Name}\" any more").ToList();
-        if (page != current) faults.Add($"{Page} is out of date: run ops/simulate --everyday --rewrite");
+        CheckPage("docs/everyday.md", [.. Events(results, [.. sites[true]]), .. DamagesAndPrices(results, [.. sites[true]])]);
+        CheckPage("tests/OTHER-SITES.md", Events(results, [.. sites[false]]));
         faults.ForEach(Console.Error.WriteLine);
         return faults.Count == 0;
+
+        void CheckPage(string name, IEnumerable<string> lines)
+        {
+            var file = Path.Combine(options.Repository, name);
+            var page = File.ReadAllText(file).ReplaceLineEndings("\n");
+            var current = $"{page.Split(Marker)[0]}{Marker}\n{string.Join('\n', lines)}\n";
+            if (options.Has("rewrite")) File.WriteAllText(file, current);
+            else if (page != current) faults.Add($"{name} is out of date: run ops/simulate --everyday --rewrite");
+        }
     }
 
     private static IEnumerable<Price> PricesOf(IEnumerable<Comparison> results) =>
         Price.All.Intersect(results.SelectMany(result => result.Worse).Select(worse => worse.Price).OfType<Price>());
 
-    private static IEnumerable<string> Lines(List<Comparison> results)
+    private static IEnumerable<string> Events(List<Comparison> results, List<EverydaySite> sites)
     {
-        var events = results.Where(result => result.Event.Damage is null).GroupBy(result => result.Event.Group).Select(group =>
-            EverydaySite.All.Select(site => Cell([.. group.Where(result => result.Site == site)])).Prepend(group.Key));
-        var referenceSites = EverydaySite.All.Where(site => site.IsReference).ToList();
-        var damages = Damage.All.Select(damage => referenceSites
+        var events =
+            from result in results
+            where result.Event.Damage is null && sites.Contains(result.Site)
+            group result by result.Event.Group into cases
+            select sites.Select(site => Cell([.. cases.Where(result => result.Site == site)])).Prepend(cases.Key);
+        return
+        [
+            .. Table("The sites", ["site", "what it has"], sites.Select(site => new[] { site.Name, site.Description })),
+            .. Table("What happens", ["event", .. sites.Select(site => site.Name)], events),
+        ];
+    }
+
+    private static IEnumerable<string> DamagesAndPrices(List<Comparison> results, List<EverydaySite> sites)
+    {
+        var damages = Damage.All.Select(damage => sites
             .Select(site => DamageCell(results.FindAll(result => result.Site == site && result.Event.Damage == damage)))
             .Prepend(damage.Name));
         return
         [
-            .. Table("The sites", ["site", "what it has"], EverydaySite.All.Select(site => new[] { site.Name, site.Description })),
-            .. Table("What happens", ["event", .. EverydaySite.All.Select(site => site.Name)], events),
-            .. Table("After a fault that nobody has repaired", ["what is lost", .. referenceSites.Select(site => site.Name)], damages),
+            .. Table("After a fault that nobody has repaired", ["what is lost", .. sites.Select(site => site.Name)], damages),
             .. Table("The prices", ["name", "what is worse, and why"], Price.All.Select(price => new[] { price.Name, price.Reason })),
         ];
     }
