@@ -30,6 +30,7 @@ public sealed class FailoverReporter
     private readonly HashSet<VmName> _downAtStart;
 
     private ClusterState _state;
+    private DateTimeOffset? _firstRead;
 
     /// <param name="first">The state before the first entry that will be read.</param>
     public FailoverReporter(ClusterState first)
@@ -57,6 +58,7 @@ public sealed class FailoverReporter
         _state = state;
         _downAtStart.RemoveWhere(vm => !IsDown(state, vm));
         foreach (var guest in seen.Stuck) Track(guest, seen, now);
+        TrackOverdueSinceStart(seen, now);
         var items = _open.Select(outage => outage.Report(state, now, seen, _reportedDown)).OfType<NotificationItem>().ToList();
         _open.RemoveAll(outage => outage.IsOver(state));
         _reportedDown.RemoveWhere(vm => !IsTracked(vm));
@@ -183,6 +185,16 @@ public sealed class FailoverReporter
         // Their failures were noticed some seconds apart. One message names them all.
         var alike = seen.Down.Where(other => CommonCauseOf(other) == common && !IsTracked(other.Vm)).Select(other => other.Vm).ToList();
         Open(new VmOutageTracker(KeyOfStuck(alike[0], seen), now - DownGuests.OverdueAfter, common), alike, now);
+    }
+
+    /// <summary>A wait that may end by itself gets two minutes, also if the agent that saw it begin has gone with the power.</summary>
+    private void TrackOverdueSinceStart(OutageView seen, DateTimeOffset now)
+    {
+        _firstRead ??= now;
+        if (_downAtStart.Count == 0 || now - _firstRead < DownGuests.OverdueAfter) return;
+        var waiting = seen.Down.Where(guest => guest.LostHost is null && _downAtStart.Contains(guest.Vm)).Select(guest => guest.Vm);
+        if (waiting.Where(vm => !IsTracked(vm) && !seen.WasToldOf(vm)).ToList() is not [var first, ..] untold) return;
+        Open(new VmOutageTracker(KeyOfStuck(first, seen), now - DownGuests.OverdueAfter, "it has not started yet"), untold, now);
     }
 
     private string KeyOfStuck(VmName vm, OutageView seen) => NextKey($"stuck/{vm}/{_state.Vm(vm).Epoch.Number}", seen);

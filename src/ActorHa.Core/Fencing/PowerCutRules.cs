@@ -47,10 +47,13 @@ internal static class PowerCutRules
 
     /// <summary>
     /// Whether a late command may have cut a host that had got its power back. The commands' expiry ends the record of that power, so it
-    /// waits for the host's join, or for a reading that shows it on.
+    /// waits until the host has joined and is heard, or for a reading that shows it on.
     /// </summary>
-    public static bool MayHaveBeenCutAgain(HostState h, PeerView peer) =>
-        h is { Cut.IsUndone: true, IsLiving: false } && (!peer.Power.IsSupplied() || peer.IsPowerOld);
+    public static bool MayHaveBeenCutAgain(HostState h, PeerView peer)
+    {
+        var isBack = h.IsLiving && (peer.IsHeard || h.Leaving);
+        return h.Cut is { IsUndone: true } && !isBack && (!peer.Power.IsSupplied() || peer.IsPowerOld);
+    }
 
     /// <summary>The rule: owes the power to a host that was found off, and has started while its power-off may still take effect.</summary>
     public static Decision? RecordStartAfterProof(ClusterState s, View v, Refusals no)
