@@ -194,7 +194,7 @@ public sealed class FailoverReporter
         if (_downAtStart.Count == 0 || now - _firstRead < DownGuests.OverdueAfter) return;
         var waiting = seen.Down.Where(guest => guest.LostHost is null && _downAtStart.Contains(guest.Vm)).Select(guest => guest.Vm);
         if (waiting.Where(vm => !IsTracked(vm) && !seen.WasToldOf(vm)).ToList() is not [var first, ..] untold) return;
-        Open(new VmOutageTracker(KeyOfStuck(first, seen), now - DownGuests.OverdueAfter, "it has not started yet"), untold, now);
+        Open(new VmOutageTracker(KeyOfStuck(first, seen), now - DownGuests.OverdueAfter, "it had to wait for its start"), untold, now);
     }
 
     private string KeyOfStuck(VmName vm, OutageView seen) => NextKey($"stuck/{vm}/{_state.Vm(vm).Epoch.Number}", seen);

@@ -51,9 +51,10 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
         return !world.HasLink(host) || (world.CanRecord(host) && host.Machine.SearchLag == TimeSpan.Zero);
     }
 
-    /// <summary>A new agent has its time to notice too.</summary>
+    /// <summary>A new agent, or one that has stood still, has its time to notice too.</summary>
     private bool IsUpToDate(SimNotifier agent) =>
         agent.Member.HasWorkingAgent
         && agent.Agent.Head.Index >= world.Journal.State.Index
-        && (world.Time.Now - agent.Began).TotalSeconds >= NoticedWithin;
+        && (world.Time.Now - agent.Began).TotalSeconds >= NoticedWithin
+        && (world.Time.Now - agent.Member.Machine.WokeAt).TotalSeconds >= NoticedWithin;
 }
