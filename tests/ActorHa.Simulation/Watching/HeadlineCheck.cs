@@ -24,6 +24,7 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
         var wereSilent = _silent;
         _silent = [.. world.Hosts.Where(IsSilent)];
         var heardAgain = down.Where(vm => world.HostOf(vm) is { } host && wereSilent.Contains(host) && !_silent.Contains(host));
+        heardAgain = heardAgain.Concat(down.Where(HasHostJustWoken));
         if (down.Count + _down.Count == 0) return;
 
         // A guest that has started since the last look, or whose silent host is heard again, is down for a new cause.
@@ -35,6 +36,11 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
         if (wrong is not null)
             world.Audit.Breach("headline", $"{wrong.Member.Name} says \"Yes\" while {down[due]} has been down for {_down[down[due]]} s");
     }
+
+    /// <summary>It may have sent a heartbeat, and hung again, between two looks.</summary>
+    private bool HasHostJustWoken(VmName vm) =>
+        world.Journal.State.Vm(vm).Owner is { } owner
+        && (world.Time.Now - world.Member(owner.Host).Machine.WokeAt).TotalSeconds <= SiteWatch.Step;
 
     private bool IsSilent(SimMember host) => !host.IsUp || !world.Members.Any(other => other != host && world.Carries(host, other));
 
