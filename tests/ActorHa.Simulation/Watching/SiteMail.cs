@@ -53,10 +53,10 @@ internal sealed class SiteMail(WorldModel world)
     private bool CanDeliver(SimMember member) =>
         member is { Mind: not null, MindStuck: false, Machine.Runs: true } && world.HasLink(member);
 
-    /// <summary>Those of the agents that run, oldest first.</summary>
+    /// <summary>Those of the agents that run, oldest first. A real agent whose decision loop is stalled exits.</summary>
     public List<SimNotifier> Running()
     {
-        var members = world.Members.Where(member => member is { Mind: not null, Machine.Runs: true }).ToList();
+        var members = world.Members.Where(member => member is { Mind: not null, MindStuck: false, Machine.Runs: true }).ToList();
         foreach (var member in members.Where(member => _newest.GetValueOrDefault(member)?.Agent != member.Mind))
             _newest[member] = new(world, member, _newest.GetValueOrDefault(member));
         return [.. members.Select(member => _newest[member]).OrderBy(notifier => notifier.Began)];
