@@ -200,7 +200,7 @@ public sealed class SiteControls(WorldModel world, EverydaySite site)
 
         void Wait(double secondsLeft) => After(offWithin, () =>
         {
-            if (secondsLeft > 0 && IsHandingOver(member))
+            if (secondsLeft > 0 && (IsHandingOver(member) || member.Machine.Frozen))
             {
                 Wait(secondsLeft - offWithin);
                 return;

@@ -85,6 +85,9 @@ internal sealed partial class DowntimeCheck : ISiteCheck
 
         // It was back for a moment between two looks, or has booted without joining.
         if ((_world.Member(host).LastSignAt - heard).TotalSeconds > Tolerance) return;
+
+        // A machine that has hung gets the last heartbeat from its network card when it wakes.
+        if (_world.Members.Any(member => member.Machine.WokeAt > heard)) return;
         foreach (var vm in _ran[host]) _lostAt[vm] = heard;
     }
 
