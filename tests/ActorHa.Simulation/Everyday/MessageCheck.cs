@@ -13,6 +13,9 @@ internal sealed class MessageCheck
     /// </summary>
     private const double NeedsPersonWithin = 120 + 96 + 35;
 
+    /// <summary>A member without a majority calls after this time. If that returns just before, the other waits follow.</summary>
+    private const double AloneCallsAfter = 90;
+
     /// <summary>No member can know sooner that another has failed.</summary>
     private const double NoticedWithin = 40;
 
@@ -22,6 +25,7 @@ internal sealed class MessageCheck
     private readonly Func<SimMember, bool> _hasMajority;
     private readonly Dictionary<SimMember, double> _awayFor = [];
     private double _withoutMajorityFor;
+    private double _longestEndedWithoutMajority;
 
     public MessageCheck(WorldModel world, SiteWatch watch, Outcome outcome, Func<SimMember, bool> hasMajority)
     {
@@ -36,7 +40,9 @@ internal sealed class MessageCheck
     public void Advance(double step)
     {
         foreach (var member in _world.Members) _awayFor[member] = member.Machine.Runs ? 0 : _awayFor.GetValueOrDefault(member) + step;
-        _withoutMajorityFor = _world.Members.Any(_hasMajority) ? 0 : _withoutMajorityFor + step;
+        var hasMajority = _world.Members.Any(_hasMajority);
+        if (hasMajority) _longestEndedWithoutMajority = Math.Max(_longestEndedWithoutMajority, _withoutMajorityFor);
+        _withoutMajorityFor = hasMajority ? 0 : _withoutMajorityFor + step;
         var isTimeToLook = _outcome.Seconds == Damage.MailedWithin || _outcome.Seconds == Damage.SecondsBeforeEvent - 1;
         if (Damage is { Alarm: { } alarm } && isTimeToLook) CheckAnnounced(alarm);
     }
@@ -45,8 +51,9 @@ internal sealed class MessageCheck
     public void Finish()
     {
         _outcome.Messages = _watch.Mail.Delivered.Count;
-        foreach (var guest in EverydaySite.Guests.Where(guest => _watch.Untold.UntoldFor(guest.Name) > NeedsPersonWithin))
-            Fail($"{guest.Name} needs a person, and nobody is told within {NeedsPersonWithin} s");
+        var within = NeedsPersonWithin + Math.Min(_longestEndedWithoutMajority, AloneCallsAfter);
+        foreach (var guest in EverydaySite.Guests.Where(guest => _watch.Untold.UntoldFor(guest.Name) > within))
+            Fail($"{guest.Name} needs a person, and nobody is told within {within} s");
     }
 
     private void CheckAnnounced(AlarmKind alarm)

@@ -42,7 +42,8 @@ internal sealed class HeadlineCheck(WorldModel world, SiteMail mail) : ISiteChec
         world.Journal.State.Vm(vm).Owner is { } owner
         && (world.Time.Now - world.Member(owner.Host).Machine.WokeAt).TotalSeconds <= SiteWatch.Step;
 
-    private bool IsSilent(SimMember host) => !host.IsUp || !world.Members.Any(other => other != host && world.Carries(host, other));
+    private bool IsSilent(SimMember host) =>
+        !host.IsUp || !world.Members.Any(other => other != host && other.IsUp && world.Carries(host, other));
 
     private bool IsDue(VmName vm) => _down[vm] >= (OnlySends(vm) ? OneWayNoticedWithin : NoticedWithin) && _down[vm] % AskedEvery == 0;
 
