@@ -96,7 +96,7 @@ internal sealed class LossCheck(WorldModel world) : ISiteCheck
         var lacksPoolFor = Now - source.HadPoolAt;
         var poolWait = config.WaitForHost > PoolWithin ? config.WaitForHost : PoolWithin;
         if (host.Machine.LacksPool && source.ProvenAt is null && lacksPoolFor < poolWait - Slack)
-            world.Audit.Breach("I8", $"{vm} gives up its writes on {host.Name}, which has lacked its pool for {lacksPoolFor.TotalSeconds:0} s");
+            world.Audit.Breach("I8", $"{vm} gives up its writes on {host.Name}, {lacksPoolFor.TotalSeconds:0} s after its pool went");
 
         var staysOff = source.IsByPerson || s.Host(host.Name).Fences > s.Config.Policies.MaxFences || world.Recovery.HasHappened;
         if (staysOff || config.WaitForHost == TimeSpan.Zero || source.ProvenAt is not { } proven) return;

@@ -2,7 +2,7 @@ using ActorHa.Core;
 
 namespace ActorHa.World;
 
-/// <summary>What the receivers of a guest's replicas can know of the sender's clock: a snapshot cannot arrive before it was taken.</summary>
+/// <summary>What a replica's receiver can know of the sender's clock: a snapshot cannot arrive before it was taken.</summary>
 internal sealed class SeenClockErrors(WorldModel world, SimReplication replication)
 {
     /// <summary>Within so many seconds two working agents have recorded a new snapshot.</summary>
