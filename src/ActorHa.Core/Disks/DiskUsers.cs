@@ -62,7 +62,7 @@ internal sealed class DiskUsers
         Tables.Users.ContainsKey(disk) || Tables.Needs.Any(vm => vm.Value.Has(disk) || Tables.SharedBy(vm.Key).Has(disk)));
 
     /// <summary>The first of those that another VM may write to; null = all are free.</summary>
-    public DiskConflict? Conflict(VmName vm) => _mayConflict ? Conflict(vm, NeededBy(vm)) : null;
+    public DiskConflict? Conflict(VmName vm) => Conflict(vm, NeededBy(vm));
 
     /// <summary>The same for a start with these disks.</summary>
     public DiskConflict? Conflict(VmName vm, DiskSet disks)
@@ -87,7 +87,7 @@ internal sealed class DiskUsers
     /// <summary>Why the VM may not start on the disks of its definition; null where it may.</summary>
     public string? WhyWait(VmName vm)
     {
-        if (Conflict(vm) is { } conflict) return conflict.Reason;
+        if (_mayConflict && Conflict(vm) is { } conflict) return conflict.Reason;
         foreach (var old in _state.ReplacedDisks)
             if (NeededBy(vm).Has(old.Name))
                 return $"waits for a person: {old.Vm} has left the disk {old.Name} for a newer one "
