@@ -63,7 +63,8 @@ public sealed class SeedTests
     [Fact]
     public void Every_fault_of_the_catalogue_is_drawn()
     {
-        var plans = Enumerable.Range(1, 2000).SelectMany(seed => new[] { Plan.Of(seed), Reference.ReferencePlans.Of(seed) });
+        var onReferenceSites = Enumerable.Range(1, 10_000).Select(seed => Reference.ReferencePlans.Of(seed));
+        var plans = Enumerable.Range(1, 2000).Select(seed => Plan.Of(seed)).Concat(onReferenceSites);
         var drawn = plans.SelectMany(plan => plan.Faults.Append(plan.LastFault)).Select(fault => fault?.Kind).ToHashSet();
         Assert.All(Catalogue.All, k => Assert.Contains(k.Name, drawn));
     }
