@@ -29,8 +29,10 @@ public sealed class FailoverReporter
     /// <summary>VMs that have been down since before this agent started. Another member may have reported them.</summary>
     private readonly HashSet<VmName> _downAtStart;
 
+    /// <summary>Since when each of those has been seen down without a break. It is not during a cluster stop or observe mode.</summary>
+    private Dictionary<VmName, DateTimeOffset> _waitsSince = [];
+
     private ClusterState _state;
-    private DateTimeOffset? _firstRead;
 
     /// <param name="first">The state before the first entry that will be read.</param>
     public FailoverReporter(ClusterState first)
@@ -190,10 +192,10 @@ public sealed class FailoverReporter
     /// <summary>A wait that may end by itself gets two minutes, also if the agent that saw it begin has gone with the power.</summary>
     private void TrackOverdueSinceStart(OutageView seen, DateTimeOffset now)
     {
-        _firstRead ??= now;
-        if (_downAtStart.Count == 0 || now - _firstRead < DownGuests.OverdueAfter) return;
         var waiting = seen.Down.Where(guest => guest.LostHost is null && _downAtStart.Contains(guest.Vm)).Select(guest => guest.Vm);
-        if (waiting.Where(vm => !IsTracked(vm) && !seen.WasToldOf(vm)).ToList() is not [var first, ..] untold) return;
+        _waitsSince = waiting.ToDictionary(vm => vm, vm => _waitsSince.GetValueOrDefault(vm, now));
+        var overdue = _waitsSince.Where(wait => now - wait.Value >= DownGuests.OverdueAfter).Select(wait => wait.Key);
+        if (overdue.Where(vm => !IsTracked(vm) && !seen.WasToldOf(vm)).ToList() is not [var first, ..] untold) return;
         Open(new VmOutageTracker(KeyOfStuck(first, seen), now - DownGuests.OverdueAfter, "it had to wait for its start"), untold, now);
     }
 

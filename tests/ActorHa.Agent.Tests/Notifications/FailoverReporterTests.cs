@@ -50,6 +50,23 @@ public sealed class FailoverReporterTests
     }
 
     [Fact]
+    public void A_vm_that_waits_since_before_this_agent_is_named_after_two_minutes_that_no_cluster_stop_shortens()
+    {
+        _story.IsFenced(Applejack);
+        _story.Starts(Lists, Rainbowdash);
+        _reporter = new FailoverReporter(_story.State);
+        Assert.Empty(ReadAt(minute: 0));
+
+        GuestAnswer waiting = new(Mail, GuestCondition.ComingBack);
+        Assert.Empty(ReadAt(minute: 10, waiting));
+        Assert.Empty(ReadAt(minute: 11, waiting));
+        Assert.Equal("mail is down; it had to wait for its start", Assert.Single(ReadAt(minute: 12, waiting)).Headline);
+
+        IReadOnlyList<NotificationItem> ReadAt(int minute, params GuestAnswer[] down) =>
+            _reporter.Read([], _story.State, _story.Now.AddMinutes(minute), new OutageView(down, _ => true, _ => false));
+    }
+
+    [Fact]
     public void A_vm_that_does_not_come_back_is_not_called_recovered_until_it_runs()
     {
         _story.IsFenced(Applejack);
