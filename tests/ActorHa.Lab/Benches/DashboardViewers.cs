@@ -49,11 +49,12 @@ public sealed class DashboardViewers(SiteDescription site, LabPaths paths) : IAs
         _stop.Dispose();
     }
 
-    private async Task<HttpClient> SignInAsync(string member)
+    /// <summary>A client that is signed in to that member's dashboard.</summary>
+    public async Task<HttpClient> SignInAsync(string member)
     {
         var handler =
             new SocketsHttpHandler { UseProxy = false, SslOptions = Tls(member), ConnectCallback = (_, c) => ConnectAsync(member, c) };
-        var client = new HttpClient(handler) { BaseAddress = site.Dashboards!.UrlOf(member) };
+        var client = new HttpClient(handler) { BaseAddress = new($"https://{site.Dashboards!.ListenOf(site.Member(member))}") };
         _stop.Token.Register(client.Dispose);
         using var form = new FormUrlEncodedContent([new("password", LabDashboards.Password)]);
         using var answer = await client.PostAsync("/login", form);
