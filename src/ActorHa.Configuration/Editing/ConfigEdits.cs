@@ -62,9 +62,11 @@ public static class ConfigEdits
     /// <summary>The first reason for which a text would be refused; null if there is none.</summary>
     /// <param name="text">The new text.</param>
     /// <param name="inForce">The text that it replaces.</param>
-    public static string? WhyInvalid(string text, string? inForce = null)
+    public static string? WhyInvalid(string text, string? inForce = null) => WhyInvalid(ClusterConfigReader.Parse(text), inForce);
+
+    /// <summary>The same for a text that has been read.</summary>
+    public static string? WhyInvalid(ClusterConfigResult read, string? inForce)
     {
-        var read = ClusterConfigReader.Parse(text);
         var error = read.Errors.Concat(read.Doubts.FaultsOfChange(inForce)).FirstOrDefault();
         return error is null ? null : $"{error.Key}: found {error.Found}, expected {error.Expected}";
     }

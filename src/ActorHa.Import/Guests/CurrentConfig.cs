@@ -47,8 +47,9 @@ internal sealed record CurrentConfig(IOperatorSession Session, long Number, stri
     /// <exception cref="InvalidChangeException">The text is not valid.</exception>
     public async Task<ConfigChangeOutcome> ReplaceAsync(string text, Func<ApplyConfigCommand, ApplyConfigCommand>? complete = null)
     {
-        if (ConfigEdits.WhyInvalid(text, Text) is { } why) throw new InvalidChangeException(PlainText.Of(why));
-        var changes = ConfigDiff.Between(Config, ClusterConfigReader.Parse(text).Whole());
+        var read = ClusterConfigReader.Parse(text);
+        if (ConfigEdits.WhyInvalid(read, Text) is { } why) throw new InvalidChangeException(PlainText.Of(why));
+        var changes = ConfigDiff.Between(Config, read.Whole());
         if (changes.Count == 0)
         {
             Session.Print("nothing changes");
