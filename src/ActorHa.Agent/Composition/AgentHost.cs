@@ -70,7 +70,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         FirstRotationJob.Register(_agent, _cluster);
         HookModule.Register(_agent, _cluster);
         HealthModule.Register(_agent, vms);
-        _agent.Jobs.Add("failover rehearsal", FailoverRehearsal.RunAsync);
+        if (who.IsHost) _agent.Jobs.Add("failover rehearsal", FailoverRehearsal.RunAsync);
         _agent.Jobs.Add("memory trim", MemoryTrimmer.RunAsync);
         DecisionModule.Start(_agent, _heartbeats, _fencing, vms, monitors, watchdog);
         var forecasts = new ForecastModule(_agent, vms, monitors, _history, _cluster);

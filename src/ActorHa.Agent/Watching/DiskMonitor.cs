@@ -24,10 +24,14 @@ public sealed class DiskMonitor(MemberName member, IReadOnlyList<MonitoredFolder
     private const long MaxReserve = 1024 * MiB;
     private const int MinFreeInodes = 1000;
 
+    /// <summary>One look in so many writes its test file. Each write costs the disk several pages, and a witness's may be a card.</summary>
+    internal const int LooksPerTestWrite = 30;
+
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(10);
 
     private readonly Func<string, FileSystem?> _look = look ?? FileSystem.Of;
     private readonly Dictionary<string, string> _refusals = [];
+    private long _looks;
 
     /// <summary>The member is the witness's container, which has no systemd and cannot mount.</summary>
     public bool IsInContainer { get; init; }
@@ -46,7 +50,8 @@ public sealed class DiskMonitor(MemberName member, IReadOnlyList<MonitoredFolder
     public void Look()
     {
         var seen = folders.Select(f => (Folder: f, Disk: TryLook(f.Path))).ToList();
-        TestWrites();
+        var isTestDue = _looks++ % LooksPerTestWrite == 0;
+        if (isTestDue || Alarms.Count > 0) TestWrites();
         var disks = seen.Where(s => s.Disk is not null).GroupBy(s => s.Disk!.Mount);
         Alarms = [.. disks.Select(d => Judge(d.First().Disk!, [.. d.Select(s => s.Folder)])).OfType<AlarmDto>()];
     }

@@ -45,16 +45,21 @@ public sealed class DiskMonitorTests
     }
 
     [Fact]
-    public void A_disk_that_refuses_writes_is_reported_although_it_is_mounted_writable()
+    public void A_writable_mount_that_refuses_writes_is_reported_at_the_next_test_write_and_cleared_at_once()
     {
         using var folder = new TempFolder();
         var watch = new DiskMonitor(Self, [new(folder.Path, "the agent's state", true)], _ => Disk(20_000, 10_000));
         watch.Look();
         Assert.Empty(watch.Alarms);
         // In the place of the trial's file: not even root can write that.
-        Directory.CreateDirectory(Path.Combine(folder.Path, ".written"));
+        var obstacle = Directory.CreateDirectory(Path.Combine(folder.Path, ".written"));
+        for (var look = 1; look < DiskMonitor.LooksPerTestWrite; look++) watch.Look();
+        Assert.Empty(watch.Alarms);
         watch.Look();
         Assert.Equal("disk-read-only", Assert.Single(watch.Alarms).Name);
+        obstacle.Delete();
+        watch.Look();
+        Assert.Empty(watch.Alarms);
     }
 
     [Theory]
