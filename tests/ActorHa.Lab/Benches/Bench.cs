@@ -14,10 +14,11 @@ public static class Bench
                               [--unmanaged N]
                bench move [--runs N] [--driver {string.Join('|', SiteDescription.Drivers)}] [--json]
                bench first-failover [--settle 30s] [--json]
-               bench rest [--for 60s] [--settle 3m] [--unmanaged N] [--json]
+               bench rest [--for 60s] [--settle 3m] [--unmanaged N] [--watchdogs] [--json]
+               bench guests [--runs 3] [--json]
                bench journal [--entries 100000] [--runs 3] [--json]
                bench busy [--for 10m] [--json]
-               each also takes [--agent FILE] [--light-witness] [--viewers N] [--timers KEY=TIME,…] [--etcd-batch 10s]
+               each also takes [--agent FILE] [--light-witness] [--viewers N] [--timers KEY=TIME,…] [--etcd-batch 30s]
         """;
 
     private const string Config = "--config {etc}/actorha.conf";
@@ -40,7 +41,8 @@ public static class Bench
         if (options.Agent is { } agent)
             site = site with { AgentCommand = $"{(agent.EndsWith(".dll", StringComparison.Ordinal) ? "dotnet " : "")}{agent} {Config}" };
         if (options.What == "first-failover") site = site with { AgentCommand = FirstFailoverBench.Recording(site.AgentCommand) };
-        if (options.Viewers > 0) site = site with { Dashboards = LabDashboards.For(site, isSecure: true) };
+        if (options.Watchdogs) site = WithWatchdogs(site);
+        if (options.Viewers > 0 || options.What == "guests") site = site with { Dashboards = LabDashboards.For(site, isSecure: true) };
         try
         {
             var running = await RunningSite.UpAsync(site, paths, Progress);
@@ -51,7 +53,7 @@ public static class Bench
             using var probes = new ProbeLoad(site);
             if (options.Probes > ProbeLoad.Own) await probes.StartAsync(running, options.Probes);
             if (options.Unmanaged > 0) await UnmanagedGuests.StartAsync(running, options.Unmanaged);
-            var result = await MeasureAsync(options, running, paths);
+            var result = await MeasureAsync(options, running, paths, viewers);
             if (options.Probes > ProbeLoad.Own) Progress(await probes.SummaryAsync(running));
             if (options.Viewers > 0) Progress(viewers.Summary);
             result = result with { Clean = (await running.Lab.RefereeAsync()).Clean };
@@ -68,8 +70,18 @@ public static class Bench
     /// <summary>For whoever waits: on the error output, for the result may be JSON.</summary>
     internal static void Progress(string text) => Console.Error.WriteLine($"  {text}");
 
-    private static async Task<BenchResult> MeasureAsync(BenchOptions options, RunningSite site, LabPaths paths) => options.What switch
+    /// <summary>Only the tests' agent can use the lab's watchdog, so the agent that is measured runs on the witness alone.</summary>
+    private static SiteDescription WithWatchdogs(SiteDescription site) => site with
     {
+        DrilledWatchdogs = ["applejack", "rainbowdash"],
+        WitnessAgentCommand = site.AgentCommand,
+        AgentCommand = $"dotnet {{artifacts}}/actorha-faulty-agent.dll {Config}",
+    };
+
+    private static async Task<BenchResult> MeasureAsync(
+        BenchOptions options, RunningSite site, LabPaths paths, DashboardViewers dashboards) => options.What switch
+    {
+        "guests" => await new GuestsBench(site, paths, options, dashboards).RunAsync(),
         "journal" => await new JournalBench(site, paths, options).RunAsync(),
         "move" => await MoveBench.RunAsync(site, paths, options),
         "failover" => await FailoverBench.RunAsync(site, options),
@@ -90,7 +102,7 @@ public abstract record BenchResult
 }
 
 /// <summary>The words of a bench.</summary>
-/// <param name="What"><c>failover</c>, <c>first-failover</c>, <c>move</c>, <c>rest</c> or <c>busy</c>.</param>
+/// <param name="What"><c>failover</c>, <c>first-failover</c>, <c>move</c>, <c>rest</c>, <c>guests</c>, <c>journal</c> or <c>busy</c>.</param>
 /// <param name="Runs">How often.</param>
 /// <param name="Fault">Which fault.</param>
 /// <param name="For">How long; null = its own default.</param>
@@ -111,6 +123,9 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
 
     /// <summary>See <see cref="SiteDescription.LightWitness"/>.</summary>
     public bool LightWitness { get; init; }
+
+    /// <summary>The hosts have drilled watchdogs.</summary>
+    public bool Watchdogs { get; init; }
 
     /// <summary>How many pages of the dashboard are open, and how many more clients stall; 0 = the members have no dashboard.</summary>
     public int Viewers { get; init; }
@@ -139,6 +154,7 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
     {
         var options = new BenchOptions(words.Count > 0 ? words[0] : "", 20, "power", null, false);
         if (options.What == "journal") options = options with { Runs = 3, LightWitness = true };
+        else if (options.What == "guests") options = options with { Runs = 3, Driver = "libvirt" };
         else if (options.What is not ("failover" or "first-failover" or "move" or "rest" or "busy")) throw new LabException(Bench.Usage);
         for (var rest = words.Skip(1).ToList(); rest.Count > 0;)
         {
@@ -152,8 +168,9 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
                     (options with { Viewers = viewers }, 2),
                 (_, ["--agent", var file, ..]) when File.Exists(file) => (options with { Agent = Path.GetFullPath(file) }, 2),
                 ("rest" or "first-failover", ["--settle", var time, ..]) when Time(time) is { } t => (options with { Settle = t }, 2),
-                ("failover" or "move" or "journal", ["--runs", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var runs)
-                    && runs > 0 =>
+                ("rest", ["--watchdogs", ..]) => (options with { Watchdogs = true }, 1),
+                ("failover" or "move" or "journal" or "guests", ["--runs", var n, ..])
+                    when int.TryParse(n, CultureInfo.InvariantCulture, out var runs) && runs > 0 =>
                     (options with { Runs = runs }, 2),
                 ("failover", ["--probes", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var probes) && probes > 0 =>
                     (options with { Probes = probes }, 2),

@@ -38,6 +38,9 @@ public sealed record SiteDescription
     /// </summary>
     public string AgentCommand { get; init; } = "dotnet {artifacts}/actorha-agent.dll --config {etc}/actorha.conf";
 
+    /// <summary>The witness's own <see cref="AgentCommand"/>; null = that of the hosts.</summary>
+    public string? WitnessAgentCommand { get; init; }
+
     /// <summary>
     /// What the VMs run with, as <c>driver</c> in the cluster's configuration: <c>qemu</c>, or <c>libvirt</c>, with a daemon on each host.
     /// </summary>
@@ -247,7 +250,7 @@ public sealed record EtcdSettings
     public int RetainedRevisions { get; init; } = 10_000;
 
     /// <summary>How often it writes its database file, as in the systemd unit.</summary>
-    public string BatchInterval { get; init; } = "10s";
+    public string BatchInterval { get; init; } = "30s";
 
     /// <summary>Largest database, bytes.</summary>
     public long QuotaBytes { get; init; } = 1L << 30;

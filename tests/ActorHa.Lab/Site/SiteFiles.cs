@@ -209,8 +209,11 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
     /// <summary>A path of <see cref="EtcdTls"/> for one member.</summary>
     public static string Own(string path, MemberDescription member) => path.Replace("{host}", member.Name);
 
-    private string AgentCommand(MemberDescription member) =>
-        site.AgentCommand.Replace("{artifacts}", Artifacts).Replace("{etc}", paths.Etc(member.Name)).Replace("{host}", member.Name);
+    private string AgentCommand(MemberDescription member)
+    {
+        var command = member.Slot is null ? site.WitnessAgentCommand ?? site.AgentCommand : site.AgentCommand;
+        return command.Replace("{artifacts}", Artifacts).Replace("{etc}", paths.Etc(member.Name)).Replace("{host}", member.Name);
+    }
 
     private string Hosts() =>
         "127.0.0.1 localhost\n"
