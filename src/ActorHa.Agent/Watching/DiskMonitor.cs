@@ -25,7 +25,7 @@ public sealed class DiskMonitor(MemberName member, IReadOnlyList<MonitoredFolder
     private const int MinFreeInodes = 1000;
 
     /// <summary>One look in so many writes its test file. Each write costs the disk several pages, and a witness's may be a card.</summary>
-    internal const int LooksPerTestWrite = 30;
+    public const int LooksPerTestWrite = 30;
 
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(10);
 
