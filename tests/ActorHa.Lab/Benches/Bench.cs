@@ -80,15 +80,15 @@ public static class Bench
 
     private static async Task<BenchResult> MeasureAsync(
         BenchOptions options, RunningSite site, LabPaths paths, DashboardViewers dashboards) => options.What switch
-    {
-        "guests" => await new GuestsBench(site, paths, options, dashboards).RunAsync(),
-        "journal" => await new JournalBench(site, paths, options).RunAsync(),
-        "move" => await MoveBench.RunAsync(site, paths, options),
-        "failover" => await FailoverBench.RunAsync(site, options),
-        "first-failover" => await FirstFailoverBench.RunAsync(site, paths, options.Settle ?? TimeSpan.FromSeconds(30)),
-        "rest" => await RestBench.RunAsync(site, options.For ?? TimeSpan.FromMinutes(1), options.Settle),
-        _ => await BusyBench.RunAsync(site, options.For ?? TimeSpan.FromMinutes(10)),
-    };
+        {
+            "guests" => await new GuestsBench(site, paths, options, dashboards).RunAsync(),
+            "journal" => await new JournalBench(site, paths, options).RunAsync(),
+            "move" => await MoveBench.RunAsync(site, paths, options),
+            "failover" => await FailoverBench.RunAsync(site, options),
+            "first-failover" => await FirstFailoverBench.RunAsync(site, paths, options.Settle ?? TimeSpan.FromSeconds(30)),
+            "rest" => await RestBench.RunAsync(site, options.For ?? TimeSpan.FromMinutes(1), options.Settle),
+            _ => await BusyBench.RunAsync(site, options.For ?? TimeSpan.FromMinutes(10)),
+        };
 }
 
 /// <summary>What a bench found.</summary>
@@ -102,7 +102,7 @@ public abstract record BenchResult
 }
 
 /// <summary>The words of a bench.</summary>
-/// <param name="What"><c>failover</c>, <c>first-failover</c>, <c>move</c>, <c>rest</c>, <c>guests</c>, <c>journal</c> or <c>busy</c>.</param>
+/// <param name="What">The bench; see <see cref="Bench.Usage"/>.</param>
 /// <param name="Runs">How often.</param>
 /// <param name="Fault">Which fault.</param>
 /// <param name="For">How long; null = its own default.</param>
