@@ -24,7 +24,7 @@ public sealed class DiskMonitor(MemberName member, IReadOnlyList<MonitoredFolder
     private const long MaxReserve = 1024 * MiB;
     private const int MinFreeInodes = 1000;
 
-    /// <summary>One look in so many writes its test file. Each write costs the disk several pages, and a witness's may be a card.</summary>
+    /// <summary>The test file is written once in so many checks, because each write wears the disk, which may be an SD card.</summary>
     public const int LooksPerTestWrite = 30;
 
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(10);
