@@ -10,15 +10,16 @@ public sealed class ConfigWarnings
 {
     private readonly List<HoconError> _faults = [], _warnings = [];
     private readonly List<(HoconError Fault, string Value)> _secrets = [];
+    private readonly Queue<Action> _postponed = [];
 
     /// <summary>The problems that prevent applying the file, in file order.</summary>
-    public IReadOnlyList<HoconError> Faults => InOrder([.. _faults, .. Secrets]);
+    public IReadOnlyList<HoconError> Faults => InOrder([.. Completed()._faults, .. Secrets]);
 
     /// <summary>Those faults that are secrets. Their messages do not repeat them.</summary>
-    public IReadOnlyList<HoconError> Secrets => InOrder(_secrets.Select(secret => secret.Fault).Distinct());
+    public IReadOnlyList<HoconError> Secrets => InOrder(Completed()._secrets.Select(secret => secret.Fault).Distinct());
 
     /// <summary>The problems that may be intended, in file order.</summary>
-    public IReadOnlyList<HoconError> Warnings => InOrder(_warnings);
+    public IReadOnlyList<HoconError> Warnings => InOrder(Completed()._warnings);
 
     /// <summary>
     /// The faults of a change to a configuration. A secret that is in force is none: the journal has it already, and a refusal would keep
@@ -27,11 +28,15 @@ public sealed class ConfigWarnings
     /// <param name="inForce">The text that is changed; null = none.</param>
     public IReadOnlyList<HoconError> FaultsOfChange(string? inForce)
     {
-        if (_secrets.Count == 0 || inForce is null) return Faults;
-        var known = ClusterConfigReader.Parse(inForce).Doubts._secrets.Select(secret => (secret.Fault.Key, secret.Value)).ToHashSet();
+        if (Secrets.Count == 0 || inForce is null) return Faults;
+        var before = ClusterConfigReader.Parse(inForce).Doubts.Completed();
+        var known = before._secrets.Select(secret => (secret.Fault.Key, secret.Value)).ToHashSet();
         var added = _secrets.Where(secret => !known.Contains((secret.Fault.Key, secret.Value))).Select(secret => secret.Fault);
         return InOrder([.. _faults, .. added.Distinct()]);
     }
+
+    /// <summary>Runs a check only when its result is asked for. Most readers of a configuration in force never ask.</summary>
+    internal void Postpone(Action check) => _postponed.Enqueue(check);
 
     internal void Secret(Origin at, string key, WrittenSecret secret, string instead)
     {
@@ -48,6 +53,12 @@ public sealed class ConfigWarnings
     internal void Warn(IEnumerable<HoconError> doubts)
     {
         foreach (var doubt in doubts) Add(_warnings, doubt);
+    }
+
+    private ConfigWarnings Completed()
+    {
+        while (_postponed.TryDequeue(out var check)) check();
+        return this;
     }
 
     private static void Add(List<HoconError> to, HoconError doubt)

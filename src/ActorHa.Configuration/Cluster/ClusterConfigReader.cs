@@ -75,7 +75,7 @@ public static class ClusterConfigReader
         var config = ReadCluster(reader, new(document), doubts);
         DuplicateKeyCheck.Look(document, doubts);
         DnsDependencyCheck.LookAtDevices(document.Root, doubts);
-        WrittenSecretCheck.Look(document.Root, doubts);
+        doubts.Postpone(() => WrittenSecretCheck.Look(document.Root, doubts));
         var errors = reader.Finish();
         PlaceholderCheck.Look(document.Root, "", errors, doubts);
         if (errors.Count > 0) return new(null, errors, "") { Doubts = doubts };
@@ -116,16 +116,7 @@ public static class ClusterConfigReader
         var entries = cluster.NamedEntries("vms", ReferenceConfig.Template("vm"));
         var vms = entries.ToImmutableSortedDictionary(e => new VmName(e.Name), e => VmReader.Read(e.Section, hosts, doubts));
         PlacementKeys.Check(entries, vms, hosts);
-        DiskConflictCheck.Look(entries, doubts);
-        PortConflictCheck.Look(entries, doubts);
-        DefaultMacCheck.Look(entries, doubts);
-        foreach (var (vm, section) in entries)
-        {
-            VmCapacityCheck.Look(section, vms[new(vm)], hosts, doubts);
-            QemuArgumentCheck.Look(section, doubts);
-            LibvirtNameCheck.Look(vm, section, doubts);
-            UnsafeCacheCheck.Look(section, vms[new(vm)], doubts);
-        }
+        doubts.Postpone(() => DefinitionChecks.Look(entries, vms, hosts, doubts));
         var notify = NotificationConfigReader.Read(cluster, devices, doubts);
         if (policies.RequireTwoProofs
             && hosts.FirstOrDefault(h => h.Value.Watchdog is null || h.Value.Fencing.IsEmpty) is { Value: { } poor } one)

@@ -85,6 +85,7 @@ public static class ConfigDiff
     private static void CompareValues(
         List<ConfigChange> lines, string path, List<(string Key, string Value)> before, List<(string Key, string Value)> after)
     {
+        if (before.SequenceEqual(after)) return;
         foreach (var key in before.Concat(after).Select(v => v.Key).Distinct())
             Compare(lines, $"{path}.{key}", Of(before, key), Of(after, key));
 

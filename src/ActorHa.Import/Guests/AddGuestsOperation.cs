@@ -96,7 +96,7 @@ internal sealed class AddGuestsOperation(IOperatorSession session)
             var text = ConfigEdits.AddVms(current.Text, entries);
             var ignored = current.Config.Ignored.Except(names.Keys.SelectMany(guest => new[] { guest.Key, $"{guest.Driver}/{guest.Id}" }));
             if (ignored.Count < current.Config.Ignored.Count) text = ConfigEdits.SetIgnored(text, ignored);
-            var read = ClusterConfigReader.Parse(text);
+            var read = current.Read(text);
             var errors = read.Errors.Concat(read.Doubts.Faults).ToLookup(VmOf);
             if (!names.Values.Any(errors.Contains))
             {

@@ -14,6 +14,7 @@ internal sealed record CurrentConfig(IOperatorSession Session, long Number, stri
     private static readonly TimeSpan LearnedWithin = TimeSpan.FromMilliseconds(250);
 
     private bool _mayBeRepeated;
+    private (string Text, ClusterConfigResult Result)? _lastRead;
 
     /// <summary>The edit was refused, without a message, and is to be repeated on a newer configuration.</summary>
     private bool _isToBeRepeated;
@@ -43,11 +44,18 @@ internal sealed record CurrentConfig(IOperatorSession Session, long Number, stri
             : throw new InvalidChangeException("this version cannot read the current configuration: see actorha config edit");
     }
 
+    /// <summary>Reads an edited text. One that is checked and then applied is read only once.</summary>
+    public ClusterConfigResult Read(string text)
+    {
+        if (_lastRead?.Text != text) _lastRead = (text, ClusterConfigReader.Parse(text));
+        return _lastRead.Value.Result;
+    }
+
     /// <summary>Applies a text unless another configuration has come since, and prints what it has changed.</summary>
     /// <exception cref="InvalidChangeException">The text is not valid.</exception>
     public async Task<ConfigChangeOutcome> ReplaceAsync(string text, Func<ApplyConfigCommand, ApplyConfigCommand>? complete = null)
     {
-        var read = ClusterConfigReader.Parse(text);
+        var read = Read(text);
         if (ConfigEdits.WhyInvalid(read, Text) is { } why) throw new InvalidChangeException(PlainText.Of(why));
         var changes = ConfigDiff.Between(Config, read.Whole());
         if (changes.Count == 0)
