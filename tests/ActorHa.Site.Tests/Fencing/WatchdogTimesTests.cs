@@ -51,7 +51,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
     [SiteFact]
     public async Task The_last_host_disarms_and_its_next_agent_takes_the_timer_over_without_a_majority()
     {
-        await AwaitArmedAsync();
+        await Site.AwaitArmedAsync();
         await Lab.AskAsync("cable", "witness", "main", "down");
         await UntilAsync("the timer to be idle", async () => await AskTimerAsync("timeout") == "600");
         await Lab.PowerOffAsync("rainbowdash");
@@ -68,7 +68,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
         string[] hosts = [Host, Other];
         await ConfigureSecondLinkAsync();
         await Site.MoveAsync("mail", Other);
-        await AwaitArmedAsync();
+        await Site.AwaitArmedAsync();
         await UntilAsync($"{Other} to be armed", async () =>
             (await EventsAsync(Other)).Any(e => e is { Name: "WatchdogArmed", Host: Other }));
         var before = await BootsAsync();
@@ -111,7 +111,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
     private async Task<bool> SurvivesSlowRestartAsync(int percent)
     {
         await Running.AwaitReadyAsync(Say, TimeSpan.FromMinutes(2));
-        await AwaitArmedAsync();
+        await Site.AwaitArmedAsync();
         var before = await BootsAsync();
         var agent = (await Lab.StatusAsync())[Host].Process("agent")!.Pid;
         var file = Path.Combine(Site.Paths.Etc(Host), "actorha.conf");
@@ -135,7 +135,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
     private async Task ConfigureOneLinkAsync()
     {
         await ConfigureAsync("");
-        await UntilAsync("the watchdog to be armed with the long time", async () => await AwaitArmedAsync() > 65);
+        await UntilAsync("the watchdog to be armed with the long time", async () => await Site.AwaitArmedAsync() > 65);
     }
 
     private async Task ConfigureSecondLinkAsync()
@@ -146,7 +146,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
             """);
         await UntilAsync("the direct link to be up", async () =>
             (await Running.StatusAsync(Host))?.Links?.Contains(new("direct", Other, true, false)) == true);
-        await UntilAsync("the watchdog to be armed with the short time", async () => await AwaitArmedAsync() < 65);
+        await UntilAsync("the watchdog to be armed with the short time", async () => await Site.AwaitArmedAsync() < 65);
     }
 
     private async Task<string?> AskTimerAsync(string word)
@@ -171,7 +171,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
 
     private async Task SurvivesAsync(string what, Func<Task> fault)
     {
-        await AwaitArmedAsync();
+        await Site.AwaitArmedAsync();
         var boot = (await Lab.StatusAsync())[Host].BootId;
         var guests = await VmProcessesAsync(Host);
         await fault();
@@ -184,7 +184,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
 
     private async Task PullCordAsync(string network, int goalSeconds)
     {
-        var announced = await AwaitArmedAsync();
+        var announced = await Site.AwaitArmedAsync();
         var recovery = await RecoveredAsync(await Lab.PowerOffAsync(Host), TimeSpan.FromMinutes(5));
         Report($"a pulled cord with {network}: proven after {recovery.Proven / 1000:0.0} s, started after {recovery.Started / 1000:0.0} s "
             + $"(announced {announced:0.0} s, the goal is {goalSeconds} s)");
@@ -194,18 +194,6 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
         var wait = TimeSpan.FromSeconds(announced) - Core.SiteDefaults.SuspectAfter;
         Assert.True(recovery.Proven - recovery.Noticed >= wait.TotalMilliseconds, $"{recovery}");
         await RenewAsync();
-    }
-
-    /// <summary>Returns the failover's time in seconds, as the status announces it.</summary>
-    private async Task<double> AwaitArmedAsync()
-    {
-        Ports.Api.WatchdogDto? watchdog = null;
-        await UntilAsync("the watchdog to be armed", async () =>
-        {
-            watchdog = (await Running.StatusAsync(Host))?.Members.Single(member => member.Name == Host).Protection?.Watchdog;
-            return watchdog is { WhyNot: null };
-        });
-        return watchdog!.FailoverSeconds;
     }
 }
 

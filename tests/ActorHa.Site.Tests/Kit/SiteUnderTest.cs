@@ -12,6 +12,7 @@ public abstract class SiteUnderTest : IAsyncLifetime
     private const int MostMoves = 3;
 
     private RunningSite? _running;
+    private bool _hasWatchdog;
 
     /// <summary>The same directory in every run from one place: what a killed run left behind is cleared away by the next.</summary>
     public LabPaths Paths { get; } = LabPaths.In($"{LabPaths.DefaultDir}-test-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(AppContext.BaseDirectory)))[..6]}");
@@ -46,6 +47,7 @@ public abstract class SiteUnderTest : IAsyncLifetime
         if (Missing is not null) return;
         var site = Describe(new SiteDescription { Name = Paths.DerivedName(), AgentCommand = $"dotnet {Agent} --config {{etc}}/actorha.conf" });
         site = site with { Etcd = site.Etcd with { Syncs = false } };
+        _hasWatchdog = site.DrilledWatchdogs.Contains("applejack");
         await LabBuilder.DownAsync(site.Name, Progress.Add);
         await LabBuilder.UpAsync(site, Paths, fresh: true, Progress.Add);
         await BeforeConfigurationAsync();
@@ -100,6 +102,22 @@ public abstract class SiteUnderTest : IAsyncLifetime
         foreach (var vm in SiteFiles.Vms) await MoveAsync(vm, "applejack");
         // A guest that still boots does not hear its power button: a stop would wait for its whole grace.
         await Running.AwaitAsync("the guests to speak", Running.IsReadyAsync, TimeSpan.FromSeconds(60));
+        // A host runs guests at once after its boot, but arms its watchdog only some seconds later.
+        if (_hasWatchdog) await AwaitArmedAsync();
+    }
+
+    /// <summary>Waits until applejack's watchdog is armed. Returns the failover's time in seconds, as the status announces it.</summary>
+    public async Task<double> AwaitArmedAsync()
+    {
+        WatchdogDto? watchdog = null;
+        async Task<bool> IsArmedAsync()
+        {
+            var status = await Running.StatusAsync("applejack");
+            watchdog = status?.Members.Single(member => member.Name == "applejack").Protection?.Watchdog;
+            return watchdog is { WhyNot: null };
+        }
+        await Running.AwaitAsync("the watchdog to be armed", IsArmedAsync, TimeSpan.FromSeconds(60));
+        return watchdog!.FailoverSeconds;
     }
 
     /// <summary>Gives a host its power back.</summary>

@@ -1,3 +1,4 @@
+using ActorHa.Lab;
 using ActorHa.Lab.Guests;
 using ActorHa.Ports.Api;
 using Xunit.Abstractions;
@@ -28,7 +29,7 @@ public sealed class NewSiteTests(ITestOutputHelper output) : InstalledSiteTests(
             "--name ppnrw --memory 512M --fence modular-server --fence-address 192.168.41.2 "
             + $"--plug {Host}=1 --plug {Other}=2 --fence-password-file {Paths.Shared}/password");
         // Only the guests come from the lab's file, in which they are the last section.
-        var lab = await File.ReadAllTextAsync(Paths.ClusterConf);
+        var lab = new SiteFiles(new SiteDescription { HasFileDefaults = true }, Paths).ClusterConf();
         var guests = lab[lab.IndexOf("  vms {", StringComparison.Ordinal)..];
         await File.WriteAllTextAsync(Paths.ClusterConf, $"{await Terminal.RunAsync(Host, "config show")}\ncluster {{\n{guests}");
         await Terminal.RunAsync(Host, $"config apply --yes {Paths.ClusterConf}");
