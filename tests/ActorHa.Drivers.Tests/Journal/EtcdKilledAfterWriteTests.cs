@@ -60,7 +60,7 @@ public sealed class EtcdKilledAfterWriteTests
         Assert.InRange((await copy.Journal.ReadAsync(0, Timeout, default)).Head!.Index, 1, head.Index);
     }
 
-    /// <summary>The unit's interval is 10 s. A longer one lets no write reach the database file, even on a slow machine.</summary>
+    /// <summary>The unit's interval is 60 s. A longer one lets no write reach the database file, even on a slow machine.</summary>
     private static Task<EtcdCluster> StartAsync(string flags = "") => EtcdCluster.StartAsync(extra: $"--backend-batch-interval=1h {flags}");
 
     private static async Task<JournalHead> WriteAndKillAsync(EtcdCluster cluster)

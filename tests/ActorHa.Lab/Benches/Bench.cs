@@ -18,7 +18,7 @@ public static class Bench
                bench guests [--runs 3] [--json]
                bench journal [--entries 100000] [--runs 3] [--json]
                bench busy [--for 10m] [--json]
-               each also takes [--agent FILE] [--light-witness] [--viewers N] [--timers KEY=TIME,…] [--etcd-batch 10s]
+               each also takes [--agent FILE] [--light-witness] [--viewers N] [--timers KEY=TIME,…] [--etcd-batch 60s]
         """;
 
     private const string Config = "--config {etc}/actorha.conf";

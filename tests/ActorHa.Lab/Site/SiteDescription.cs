@@ -250,7 +250,7 @@ public sealed record EtcdSettings
     public int RetainedRevisions { get; init; } = 10_000;
 
     /// <summary>How often it writes its database file, as in the systemd unit.</summary>
-    public string BatchInterval { get; init; } = "10s";
+    public string BatchInterval { get; init; } = "60s";
 
     /// <summary>Largest database, bytes.</summary>
     public long QuotaBytes { get; init; } = 1L << 30;

@@ -19,7 +19,7 @@ internal static class EtcdWriteAheadLog
     /// Marks every entry of the log as committed, because <c>--force-new-cluster</c> drops all others. Otherwise a write could be lost:
     /// <list type="number">
     /// <item>etcd syncs the entry, and acknowledges the write when a majority has it.</item>
-    /// <item>The note that it is committed reaches the disk only with the next entry, and the database is written up to 10 s later.</item>
+    /// <item>The note that it is committed reaches the disk only with the next entry, and the database is written up to 60 s later.</item>
     /// <item>The power fails before both.</item>
     /// </list>
     /// An entry that no majority had is kept too. Its writer had to allow for that, because it got no answer.
