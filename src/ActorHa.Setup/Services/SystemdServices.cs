@@ -56,9 +56,10 @@ public sealed class SystemdServices(LocalMachine host) : IServiceControl
         Systemctl("reenable", MemberServices.Etcd, MemberServices.Agent);
     }
 
+    /// <summary>systemd limits each job itself, and gives an agent minutes to stop.</summary>
     private void Systemctl(params string[] arguments)
     {
-        if (host.Run("systemctl", arguments) is { } why)
+        if (host.RunLong("systemctl", arguments) is { } why)
             throw new IOException($"systemctl {string.Join(' ', arguments)} has failed: {why}");
     }
 }
