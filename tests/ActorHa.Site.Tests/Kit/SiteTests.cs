@@ -160,7 +160,11 @@ public abstract class SiteTests<TSite>(TSite site, ITestOutputHelper output) : I
 
     /// <summary>The entry with a VM's only event of this name since the test began.</summary>
     protected async Task<long> IndexOfAsync(string name, string vm) =>
-        (await EventsAsync("witness")).Single(e => e.Name == name && e.Json.GetProperty("vm").GetString() == vm).Index;
+        (await EventsAsync("witness")).Single(e => e.IsOf(name, vm)).Index;
+
+    /// <summary>The position of that event among all events. It also orders those that share an entry.</summary>
+    protected async Task<int> PlaceOfAsync(string name, string vm) =>
+        (await EventsAsync("witness")).Index().Single(e => e.Item.IsOf(name, vm)).Index;
 
     /// <summary>The entries since the test began.</summary>
     protected Task<IReadOnlyList<HistoryEntryDto>> HistoryAsync() => Running.HistoryAsync("witness", _before);
@@ -208,6 +212,8 @@ public sealed record Fact(long Index, string Name, string? Host, JsonElement Jso
         var json = document.RootElement.Clone();
         return new Fact(index, json.GetProperty("event").GetString()!, Text(json, "host") ?? Text(json, "member"), json);
     }
+
+    public bool IsOf(string name, string vm) => Name == name && Text(Json, "vm") == vm;
 
     private static string? Text(JsonElement json, string name) => json.TryGetProperty(name, out var value) ? value.GetString() : null;
 }

@@ -28,8 +28,8 @@ public sealed class ClusterStopTests(InstalledSite site, ITestOutputHelper outpu
             && vms.All(vm => vm is { State: VmState.Active, Host: "applejack" }));
 
         foreach (var entry in await HistoryAsync()) Say($"    #{entry.Index} {entry.Who}: {entry.Because}");
-        Assert.True(await IndexOfAsync("VmReleased", "mail") < await IndexOfAsync("VmStopping", "lists"), "lists was stopped before mail");
-        Assert.True(await IndexOfAsync("VmActive", "lists") < await IndexOfAsync("VmStarting", "mail"), "mail was started before lists");
+        Assert.True(await PlaceOfAsync("VmReleased", "mail") < await PlaceOfAsync("VmStopping", "lists"), "lists was stopped before mail");
+        Assert.True(await PlaceOfAsync("VmActive", "lists") < await PlaceOfAsync("VmStarting", "mail"), "mail was started before lists");
         await NobodyFencedAsync();
         await EndAsync();
     }

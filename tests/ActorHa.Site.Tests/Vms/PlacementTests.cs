@@ -21,7 +21,7 @@ public sealed class PlacementTests(ShippedSite site, ITestOutputHelper output) :
             """);
         Say((await Lab.PowerOffAsync("applejack")).Text);
         await GroupRunsOnAsync("rainbowdash");
-        Assert.True(await IndexOfAsync("VmActive", "lists") < await IndexOfAsync("VmStarting", "mail"), "mail was started before lists");
+        Assert.True(await PlaceOfAsync("VmActive", "lists") < await PlaceOfAsync("VmStarting", "mail"), "mail was started before lists");
 
         foreach (var vm in Group) await GuestMarks.AwaitNextAsync(Site.Paths.Dir, vm);
         var began = LabClock.Now;
