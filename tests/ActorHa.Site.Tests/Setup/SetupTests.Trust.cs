@@ -82,10 +82,10 @@ public sealed partial class SetupTests
             Assert.Equal("new-password", await _console.ShellAsync(member, "cat /etc/actorha/ims.password"));
     }
 
-    /// <summary>Returns what <c>init</c> has printed.</summary>
+    /// <summary>Returns what <c>init</c> has printed. The witness gets the fence passwords, as the lab's configuration needs.</summary>
     private async Task<string> ProtectAsync(string options)
     {
-        var said = await _console.RunAsync(A, $"{Init} {options}");
+        var said = await _console.RunAsync(A, $"{Init} --witness-fences yes {options}");
         var tokens = Tokens(said);
         await _console.RunAsync(B, $"join {tokens[0]}");
         await _console.RunAsync("witness", $"join {tokens[1]}");
