@@ -165,7 +165,7 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
 
     private async Task SetUpAsync()
     {
-        var tokens = MemberConsole.Tokens(await _console.RunAsync("applejack", SetupTests.Init));
+        var tokens = MemberConsole.Tokens(await _console.RunAsync("applejack", $"{SetupTests.Init} --witness-fences yes"));
         await _console.RunAsync("rainbowdash", $"join {tokens[0]}");
         await _console.RunAsync("witness", $"join {tokens[1]}");
         await _site.AwaitAsync("doctor to find nothing", async () => (await _console.TryAsync("witness", "doctor")).Code == 0, Generous);
