@@ -56,6 +56,21 @@ public class SiteTests
         Assert.DoesNotContain(secured, w => w.Contains("http://"));
     }
 
+    [Theory]
+    [InlineData("--heartbeat-interval=")]
+    [InlineData("--election-timeout=")]
+    [InlineData("--auto-compaction-retention=")]
+    [InlineData("--backend-batch-interval=")]
+    [InlineData("--snapshot-count=")]
+    [InlineData("--quota-backend-bytes=")]
+    public void Etcd_is_tuned_as_in_the_unit_that_ships(string option)
+    {
+        var command = Files.EtcdCommand(Site.Member("witness"));
+
+        var setting = Assert.Single(command, word => word.StartsWith(option, StringComparison.Ordinal));
+        Assert.Contains($"  {setting} \\\n", SiteFiles.Resource("actorha-etcd.service"));
+    }
+
     [Fact]
     public void The_clusters_file_names_this_labs_directory()
     {
