@@ -31,13 +31,13 @@ public sealed class WatchdogDrillTests(UndrilledWatchdogSite site, ITestOutputHe
         await UntilAsync("all to be protected and running", Running.IsReadyAsync);
 
         await Site.MoveAsync("mail", Host);
-        var protection = (await ProtectionAsync())!;
-        Say($"{protection.Detail}; {protection.Watchdog}");
+        var announced = await Site.AwaitArmedAsync(Host);
         var fault = await Lab.PowerOffAsync(Host);
-        await UntilAsync("mail to fail over", async () => await Site.VmAsync("mail") is { Host: "applejack", State: VmState.Active });
+        async Task<bool> HasFailedOverAsync() => await Site.VmAsync("mail") is { Host: "applejack", State: VmState.Active };
+        await Running.AwaitAsync("mail to fail over", HasFailedOverAsync, TimeSpan.FromSeconds(announced * 2));
         var seconds = (ActorHa.Lab.Guests.LabClock.Now - fault.AtMs) / 1000;
         Say($"mail runs again after {seconds:0.0} s");
-        Assert.True(seconds > protection.Watchdog!.FailoverSeconds - 1, $"after {seconds:0.0} s");
+        Assert.True(seconds > announced - 1, $"after {seconds:0.0} s");
         await RenewAsync();
     }
 

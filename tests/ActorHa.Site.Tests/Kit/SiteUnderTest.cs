@@ -106,14 +106,14 @@ public abstract class SiteUnderTest : IAsyncLifetime
         if (_hasWatchdog) await AwaitArmedAsync();
     }
 
-    /// <summary>Waits until applejack's watchdog is armed. Returns the failover's time in seconds, as the status announces it.</summary>
-    public async Task<double> AwaitArmedAsync()
+    /// <summary>Waits until a host's watchdog is armed. Returns the failover's time in seconds, as the status announces it.</summary>
+    public async Task<double> AwaitArmedAsync(string host = "applejack")
     {
         WatchdogDto? watchdog = null;
         async Task<bool> IsArmedAsync()
         {
-            var status = await Running.StatusAsync("applejack");
-            watchdog = status?.Members.Single(member => member.Name == "applejack").Protection?.Watchdog;
+            var status = await Running.StatusAsync(host);
+            watchdog = status?.Members.Single(member => member.Name == host).Protection?.Watchdog;
             return watchdog is { WhyNot: null };
         }
         await Running.AwaitAsync("the watchdog to be armed", IsArmedAsync, TimeSpan.FromSeconds(60));
