@@ -73,7 +73,10 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
             (await EventsAsync(Other)).Any(e => e is { Name: "WatchdogArmed", Host: Other }));
         var before = await BootsAsync();
 
-        foreach (var host in hosts) await Lab.AskAsync("inside", host, "systemctl", "stop", "actorha-etcd");
+        // Both end at once. An entry between two stops, which only one host could read, would reset the other (docs/watchdog.md).
+        foreach (var host in hosts) await Lab.PauseAsync(host, "etcd");
+        foreach (var host in hosts)
+            await Lab.AskAsync("inside", host, "sh", "-c", "systemctl kill --signal=KILL actorha-etcd; systemctl stop actorha-etcd");
         await UntilAsync("the quorum to be lost", async () => await Running.StatusAsync(Host) is { Quorate: false });
         await HoldsForAsync(TimeSpan.FromMinutes(2), "no host is reset", async () => await BootsAsync() == before);
         Assert.DoesNotContain((await Lab.StatusAsync()).Hosts, host => hosts.Contains(host.Name) && host.Process("etcd") is not null);
@@ -99,7 +102,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
     [SiteFact]
     public async Task With_a_second_link_a_new_agent_needs_a_larger_share_of_the_time()
     {
-        int[] shares = [60, 45, 35, 25, 15];
+        int[] shares = [100, 60, 45, 35, 25, 15];
         await ConfigureSecondLinkAsync();
         var survived = 0;
         while (survived < shares.Length && await SurvivesSlowRestartAsync(shares[survived])) survived++;

@@ -116,7 +116,8 @@ public abstract class SiteUnderTest : IAsyncLifetime
             watchdog = status?.Members.Single(member => member.Name == host).Protection?.Watchdog;
             return watchdog is { WhyNot: null };
         }
-        await Running.AwaitAsync("the watchdog to be armed", IsArmedAsync, TimeSpan.FromSeconds(60));
+        // An etcd member that was lost twice must keep up for two minutes.
+        await Running.AwaitAsync("the watchdog to be armed", IsArmedAsync, TimeSpan.FromMinutes(4));
         return watchdog!.FailoverSeconds;
     }
 
