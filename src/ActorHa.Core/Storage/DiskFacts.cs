@@ -23,6 +23,9 @@ public sealed record DiskFacts
     /// <summary>The disks of the definition that this host does not have at present.</summary>
     public DiskSet Missing { get; init; } = DiskSet.Empty;
 
+    /// <summary>Those of <see cref="Missing"/> that it may have after all, because their file system is not mounted.</summary>
+    public DiskSet Unmounted { get; init; } = DiskSet.Empty;
+
     /// <summary>What else this host would lack for a failover, as the end of "… which lacks"; null = nothing.</summary>
     public string? Lack { get; init; }
 

@@ -15,7 +15,7 @@ public sealed record UnrecordedDisk(string Name, bool IsThere, string? Id);
 /// </summary>
 internal static class SameNamedDisks
 {
-    /// <summary>What a host reports of a VM's disks that have no record.</summary>
+    /// <summary>What a host reports of a VM's disks that have no record. It says nothing of those that it could not look for.</summary>
     public static ImmutableArray<UnrecordedDisk> Unrecorded(ClusterState s, VmName vm, DiskFacts facts)
     {
         var state = s.Vm(vm);
@@ -27,7 +27,7 @@ internal static class SameNamedDisks
             .Except(s.Config.Vms[vm].SharedDevices)
             .Select(name => new UnrecordedDisk(name, IsThere: true, Id: null));
         // A DRBD resource that is down is missing too, and is recorded under another name.
-        var missing = state.Storage is { Replicas.IsEmpty: false } ? [] : facts.Missing.Names;
+        var missing = state.Storage is { Replicas.IsEmpty: false } ? [] : facts.Missing.Except(facts.Unmounted).Names;
         var all = exact.Concat(anonymous).Concat(missing.Select(name => new UnrecordedDisk(name, IsThere: false, Id: null)));
         var recorded = state.Storage?.Names() ?? DiskSet.Empty;
         return [.. all.Where(disk => !recorded.Has(disk.Name))];

@@ -19,9 +19,10 @@ internal static class DiskFactsExtensions
 
     public static DiskFacts WithMissing(this DiskFacts facts, string disk) => facts with { Missing = facts.Missing.Union(new([disk])) };
 
-    /// <summary>Counts a disk as missing, whatever was found at its path.</summary>
-    public static DiskFacts Without(this DiskFacts facts, string disk) => facts.WithMissing(disk) with
+    /// <summary>Counts a disk on an unmounted file system as missing, whatever was found at its path.</summary>
+    public static DiskFacts WithUnmounted(this DiskFacts facts, string disk) => facts.WithMissing(disk) with
     {
+        Unmounted = facts.Unmounted.Union(new([disk])),
         Identities = facts.Identities.RemoveAll(found => found.Name == disk),
         Doubts = facts.Doubts.RemoveAll(found => found.Name == disk),
     };
@@ -37,6 +38,7 @@ internal static class DiskFactsExtensions
             Doubts = [.. facts.Doubts.Select(disk => disk with { Name = NameOf(disk.Name) })],
             DoubtedByAll = new(facts.DoubtedByAll.Names.Select(NameOf)),
             Missing = new(facts.Missing.Names.Select(NameOf).Concat(absent)),
+            Unmounted = new(facts.Unmounted.Names.Select(NameOf)),
         };
 
         string NameOf(string path) => volumes.FirstOrDefault(volume => volume.Path == path).Name ?? path;

@@ -38,6 +38,19 @@ public sealed class FolderTests
         Assert.Null(await _host.PrepareAsync(vm));
     }
 
+    [Fact]
+    public async Task A_disk_below_a_mount_point_may_exist_until_its_file_system_is_mounted()
+    {
+        const string Image = "/mnt/unit/mail.img", Other = "/srv/in/mail.img";
+        var vm = new VmStorageParts([Image, Other], []);
+        var facts = await _host.LookAsync(vm);
+        Assert.Equal([Image, Other], facts.Missing.Names);
+        Assert.Equal([Image], facts.Unmounted.Names);
+
+        _host.Files["/proc/self/mountinfo"] = $"{Root}2 1 8:2 / /mnt/unit rw - ext4 /dev/sdb rw";
+        Assert.Empty((await _host.LookAsync(vm)).Unmounted.Names);
+    }
+
     [Theory]
     [InlineData("", "", true, true)]
     [InlineData("", "", false, false)]

@@ -16,7 +16,7 @@ public enum StorageKind
     /// <summary>A server that tells a host's boots apart.</summary>
     Ceph,
 
-    /// <summary>Each host has its own file under the name of the first VM's disk.</summary>
+    /// <summary>Each host has its own file under the name of the first VM's disk, on a file system that is listed in its fstab.</summary>
     LocalFile,
 
     /// <summary>The same with a device that has no identity.</summary>
@@ -153,7 +153,7 @@ internal static class StorageFaults
     private static void AddLocalDisk(WorldModel world, bool hasId)
     {
         var vm = new VmName("vm0");
-        world.Storage.Namesakes.Add(new(world, "disk0", hasId));
+        world.Storage.Namesakes.Add(new(world, "disk0", hasId) { IsOnMount = hasId });
         for (var second = 6.0; second < 13; second += 0.5) world.Time.After(TimeSpan.FromSeconds(second), Choose);
 
         void Choose()

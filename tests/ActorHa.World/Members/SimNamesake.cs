@@ -26,6 +26,9 @@ public sealed class SimNamesake
     /// <summary>It is one device after all, which has no ID.</summary>
     public bool IsShared { get; init; }
 
+    /// <summary>It is below a mount point that the drivers know. They cannot tell that any other missing disk exists.</summary>
+    public bool IsOnMount { get; init; }
+
     internal DiskCopyAudit Audit { get; }
 
     /// <summary>Whether the newest writes are on this host's own disk.</summary>
@@ -35,6 +38,13 @@ public sealed class SimNamesake
     internal DiskFacts Describe(SimMember host, DiskFacts facts) => _hasId
         ? facts with { Identities = facts.Identities.Add(new(Name, $"{Name} of {host.Name}", IsExact: true)) }
         : facts with { Doubts = facts.Doubts.Add(new(Name, "is a device without an identity", Remedy: null)) };
+
+    /// <summary>The same while the host lacks its storage.</summary>
+    internal DiskFacts DescribeMissing(DiskFacts facts) => facts with
+    {
+        Missing = facts.Missing.Union(new([Name])),
+        Unmounted = IsOnMount ? facts.Unmounted.Union(new([Name])) : facts.Unmounted,
+    };
 
     private void Tick()
     {

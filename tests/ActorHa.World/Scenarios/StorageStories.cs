@@ -21,6 +21,7 @@ internal static class StorageStories
             case "diskless": drbd.ForEach(one => one.Detach(w.Member)); break;
             case "attach": drbd.ForEach(one => one.Attach(w.Member)); break;
             case "namesakes": world.Storage.Namesakes.Add(new(world, w[1], w.Is(2, "with-id", "without-id"))); break;
+            case "mounted-namesakes": world.Storage.Namesakes.Add(new(world, w[1], hasId: true) { IsOnMount = true }); break;
             case "anonymous-device": world.Storage.Namesakes.Add(new(world, w[1], hasId: false) { IsShared = true }); break;
             case "share" when w.Is(2, "unmounted", "mounted"): world.Storage.Unmounted.Add(w.Member); break;
             case "share": world.Storage.Unmounted.Remove(w.Member); break;

@@ -28,7 +28,7 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
             Replicas = [.. ReplicasOf(disks).Select(replica => replica.CopyOn(member)).OfType<ReplicaCopy>()],
             Clients = Storage.Lease == TimeSpan.Zero ? [] : [Storage.ClientOf(member.Machine)],
         };
-        if (member.Machine.StorageMissing) return facts with { Missing = disks.Except(shared) };
+        if (member.Machine.StorageMissing) return own.Aggregate(facts, (known, namesake) => namesake.DescribeMissing(known));
         return own.Aggregate(facts, (known, namesake) => namesake.Describe(member, known));
     }
 
@@ -59,6 +59,13 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
         var (life, isAnswered) = (member.Life, false);
         _used[vm] = disks;
         foreach (var client in Evictions.Allowed(mind.State, mind.View, vm)) Evict(client);
+        // As FolderStorage.Prepare does, before the look.
+        if (!FactsOf(disks).Unmounted.IsEmpty)
+        {
+            member.Machine.WaitForDisk.Add(vm);
+            then(new(0, false, "this host lacks a share (it is not mounted)", 0));
+            return;
+        }
         var inSync = ReplicasOf(disks)
             .Where(replica => replica.CopyOn(member) is { IsInSync: true } copy && (!copy.IsPeerPrimary || replica.AllowsTwoPrimaries));
         Promote([.. inSync], _ =>

@@ -18,7 +18,8 @@ internal sealed class FolderStorage(StorageSystem system) : IStorageKind
         if (Unmounted(vm) is { } share)
         {
             // A file below a mount point is not the VM's disk, unless somebody has started the guest on it.
-            foreach (var path in vm.Paths.Where(path => vm.Pid == 0 && Unmounted(vm, [path]) is not null)) facts = facts.Without(path);
+            foreach (var path in vm.Paths.Where(path => vm.Pid == 0 && Unmounted(vm, [path]) is not null))
+                facts = facts.WithUnmounted(path);
             return facts.WithLack(share);
         }
         // Nothing says where this host should have mounted a share, as when it was never set up here.
