@@ -44,8 +44,8 @@ public sealed class FolderTests
         const string Image = "/mnt/unit/mail.img", Other = "/srv/in/mail.img";
         var vm = new VmStorageParts([Image, Other], []);
         var facts = await _host.LookAsync(vm);
-        Assert.Equal([Image, Other], facts.Missing.Names);
-        Assert.Equal([Image], facts.Unmounted.Names);
+        Assert.Equal([Image, Other], facts.Missing.Names.ToList());
+        Assert.Equal(Image, Assert.Single(facts.Unmounted.Names));
 
         _host.Files["/proc/self/mountinfo"] = $"{Root}2 1 8:2 / /mnt/unit rw - ext4 /dev/sdb rw";
         Assert.Empty((await _host.LookAsync(vm)).Unmounted.Names);
