@@ -24,6 +24,10 @@ public interface IJournalStore : IAsyncDisposable
     /// <exception cref="JournalUnavailableException">No member answered in time.</exception>
     Task<JournalTail> ReadAsync(long after, TimeSpan patience, CancellationToken cancel);
 
+    /// <summary>A few entries after <paramref name="after"/>, from any member. They are committed, but may not be the last.</summary>
+    /// <exception cref="JournalUnavailableException">No member with such entries answered in time.</exception>
+    Task<JournalTail> ReadFromAnyMemberAsync(long after, TimeSpan patience, CancellationToken cancel);
+
     /// <summary>
     /// Sends a quorum probe ("pulse"): writes the member's own key outside the journal, to learn whether a majority still accepts writes,
     /// and what the journal's head is. With an empty payload it writes nothing, and a majority confirms the read.

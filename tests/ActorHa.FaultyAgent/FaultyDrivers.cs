@@ -58,6 +58,9 @@ internal sealed class CrashingJournal(IJournalStore inner, CrashInjector wish) :
 
     public Task<JournalTail> ReadAsync(long after, TimeSpan timeout, CancellationToken cancel) => inner.ReadAsync(after, timeout, cancel);
 
+    public Task<JournalTail> ReadFromAnyMemberAsync(long after, TimeSpan timeout, CancellationToken cancel) =>
+        inner.ReadFromAnyMemberAsync(after, timeout, cancel);
+
     public Task<PulseOutcome> PulseAsync(MemberName member, ReadOnlyMemory<byte> payload, TimeSpan timeout, CancellationToken cancel) =>
         inner.PulseAsync(member, payload, timeout, cancel);
 

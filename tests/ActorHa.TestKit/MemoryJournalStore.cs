@@ -39,6 +39,10 @@ public sealed class MemoryJournalStore(MemoryJournal journal) : IJournalStore
             : Task.FromException<JournalTail>(new JournalUnavailableException("cut off from the journal"));
     }
 
+    /// <summary>This journal has no members, so one that is cut off from its majority reaches nothing.</summary>
+    public Task<JournalTail> ReadFromAnyMemberAsync(long after, TimeSpan patience, CancellationToken cancel) =>
+        Task.FromException<JournalTail>(new JournalUnavailableException("cut off from the journal"));
+
     /// <inheritdoc/>
     public Task<PulseOutcome> PulseAsync(MemberName member, ReadOnlyMemory<byte> payload, TimeSpan patience, CancellationToken cancel)
     {

@@ -185,7 +185,9 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumActorDependencies p
 
     private async Task<QuorumMessage> ReadTailAsync(ReadTail read, CancellationToken cancel)
     {
-        var tail = await parts.Journal.ReadAsync(read.After, JournalTimeout, cancel);
+        var tail = read.FromAnyMember
+            ? await parts.Journal.ReadFromAnyMemberAsync(read.After, JournalTimeout, cancel)
+            : await parts.Journal.ReadAsync(read.After, JournalTimeout, cancel);
         return new TailRead(tail.Head, [.. tail.Entries.Select(entry => new RawEntry(entry.Index, entry.Bytes))]);
     }
 

@@ -164,7 +164,7 @@ public sealed class DecisionEngine
             JournalWoken => () => _reader.RequestRead(),
             SnapshotOffered snapshot => () => _reader.OnSnapshot(snapshot, isAppending: !_appender.IsIdle),
             CheckpointRead checkpoint => () => _reader.OnCheckpointRead(checkpoint),
-            TailFailed => () => _reader.OnTailFailed(),
+            TailFailed => () => _reader.OnTailFailed(_peers.NewestPosition),
             TailRead tail => () => _reader.OnTailRead(tail, afterApplying: _appender.SettleUnknown),
             AppendSettled outcome => () => _appender.OnSettled(outcome),
             LocalReport report => () => View = _localReports.Apply(report, _journal.State, View, _context.Now),

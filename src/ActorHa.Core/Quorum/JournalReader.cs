@@ -10,6 +10,9 @@ internal sealed class JournalReader(DecisionContext context, AppliedJournal jour
 
     private bool _isInFlight;
 
+    /// <summary>The last tail was requested with <see cref="ReadTail.FromAnyMember"/>.</summary>
+    private bool _hasAskedAnyMember;
+
     /// <summary>Another read was requested while one was in flight.</summary>
     private bool _mustReadAgain;
 
@@ -54,12 +57,23 @@ internal sealed class JournalReader(DecisionContext context, AppliedJournal jour
         if (_isInFlight) return;
 
         _isInFlight = true;
+        _hasAskedAnyMember = false;
         _nextDue = context.View.Now + journal.Timers.Reread;
         context.Emit(new ReadTail(_snapshots.BeginRead(IsLoaded)));
     }
 
     /// <summary>A failed read is retried at the next periodic read; for an append with unknown outcome, at the next tick.</summary>
-    public void OnTailFailed() => _isInFlight = false;
+    /// <param name="newestOfPeers">The position of the newest entry that a member which is heard has seen.</param>
+    public void OnTailFailed(long newestOfPeers)
+    {
+        // 1. One host reads an entry. 2. The majority is lost before the other has. 3. Their echoes feed no watchdog until it has too.
+        var isBehind = IsLoaded && newestOfPeers > journal.Head.Position;
+        _isInFlight = isBehind && !_hasAskedAnyMember;
+        if (!_isInFlight) return;
+
+        _hasAskedAnyMember = true;
+        context.Emit(new ReadTail(Applied) { FromAnyMember = true });
+    }
 
     /// <summary>Applies the entries of a read. <paramref name="afterApplying"/> runs then, before any further read is requested.</summary>
     public void OnTailRead(TailRead tail, Action afterApplying)

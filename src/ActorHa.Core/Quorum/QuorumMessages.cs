@@ -113,7 +113,11 @@ public sealed record StopBegun : LocalReport;
 public closed record QuorumEffect;
 
 /// <summary>Read head and the tail after this index.</summary>
-public sealed record ReadTail(long After) : QuorumEffect;
+public sealed record ReadTail(long After) : QuorumEffect
+{
+    /// <summary>Any etcd member that has newer entries may answer, without a majority. If none has, the read fails.</summary>
+    public bool FromAnyMember { get; init; }
+}
 
 /// <summary>
 /// Append an entry. First take the timestamps of the named hosts' fence devices: a power-off command's timestamp must be older than the

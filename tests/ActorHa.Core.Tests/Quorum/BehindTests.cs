@@ -24,6 +24,30 @@ public sealed class BehindTests
         Assert.NotNull(bench.Reads().Sent);
     }
 
+    [Fact]
+    public void After_a_failed_read_any_etcd_member_is_asked_once_for_what_another_member_has_seen()
+    {
+        var bench = EngineBench.AtRest();
+        var end = bench.Mind.State.Index;
+        bench.Hear(Says(B, Verdict.Alive, end + 1));
+
+        var second = Assert.Single(bench.Hear(new TailFailed("no leader")).Effects.OfType<ReadTail>());
+        Assert.Equal(new ReadTail(end) { FromAnyMember = true }, second);
+        Assert.DoesNotContain(bench.Hear(new TailFailed("no newer entry")).Effects, e => e is ReadTail { FromAnyMember: true });
+
+        // Only a majority can show that the journal has become shorter, so it is asked first each time.
+        Assert.Contains(new ReadTail(end), bench.Hear(new JournalWoken()).Effects);
+        Assert.Contains(second, bench.Hear(new TailFailed("no leader")).Effects);
+    }
+
+    [Fact]
+    public void A_member_that_is_not_behind_reads_only_from_a_majority()
+    {
+        var bench = EngineBench.AtRest();
+        bench.Hear(Says(B, Verdict.Alive, bench.Mind.State.Index)).Hear(new JournalWoken());
+        Assert.DoesNotContain(bench.Hear(new TailFailed("no leader")).Effects, e => e is ReadTail { FromAnyMember: true });
+    }
+
     [Theory]
     [InlineData(Verdict.Silent)]
     [InlineData(Verdict.PoweredOff)]

@@ -73,10 +73,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
             (await EventsAsync(Other)).Any(e => e is { Name: "WatchdogArmed", Host: Other }));
         var before = await BootsAsync();
 
-        // Both end at once. An entry between two stops, which only one host could read, would reset the other (docs/watchdog.md).
-        foreach (var host in hosts) await Lab.PauseAsync(host, "etcd");
-        foreach (var host in hosts)
-            await Lab.AskAsync("inside", host, "sh", "-c", "systemctl kill --signal=KILL actorha-etcd; systemctl stop actorha-etcd");
+        foreach (var host in hosts) await Lab.AskAsync("inside", host, "systemctl", "stop", "actorha-etcd");
         await UntilAsync("the quorum to be lost", async () => await Running.StatusAsync(Host) is { Quorate: false });
         await HoldsForAsync(TimeSpan.FromMinutes(2), "no host is reset", async () => await BootsAsync() == before);
         Assert.DoesNotContain((await Lab.StatusAsync()).Hosts, host => hosts.Contains(host.Name) && host.Process("etcd") is not null);

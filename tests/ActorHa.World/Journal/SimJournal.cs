@@ -25,6 +25,9 @@ public sealed class SimJournal(WorldModel world)
     private readonly List<Pending> _late = [];
     private readonly TimeSpan[] _disks = new TimeSpan[world.Size];
     private readonly int[] _behind = new int[world.Size];
+
+    /// <summary>The newest entry that was committed while each voter followed the leader.</summary>
+    private readonly int[] _held = new int[world.Size];
     private readonly bool[] _losesWrites = new bool[world.Size];
     private readonly int?[] _strange = new int?[world.Size];
     private ImmutableDictionary<MemberName, string> _pulses = ImmutableDictionary<MemberName, string>.Empty;
@@ -202,11 +205,13 @@ public sealed class SimJournal(WorldModel world)
     }
 
     /// <summary>Reads head and tail.</summary>
-    internal void Read(SimMember member, long after) => Call(member, life =>
+    internal void Read(SimMember member, ReadTail read) => Call(member, life =>
     {
-        if (!Serves(member)) { member.PostLater(life, NoAnswer, member, new TailFailed("no answer")); return; }
         var known = Math.Max(0, _entries.Count - _behind[member.Number]);
-        after = Math.Max(after, Checkpoints.FirstEntry(head => head.Index <= known && Holds(head)) - 1);
+        if (read.FromAnyMember) known = Math.Min(known, MostHeldWithinReach(member));
+        var isAnswered = read.FromAnyMember ? known > read.After : Serves(member);
+        if (!isAnswered) { member.PostLater(life, NoAnswer, member, new TailFailed("no answer")); return; }
+        var after = Math.Max(read.After, Checkpoints.FirstEntry(head => head.Index <= known && Holds(head)) - 1);
         var tail = new RawEntry[Math.Clamp(known - after, 0, MostEntries)];
         for (var i = 0; i < tail.Length; i++) tail[i] = new RawEntry(after + i + 1, AsReadBy(member, (int)after + i));
         member.PostLater(life, world.Latency(), member, new TailRead(known == 0 ? null : _entries[known - 1].Head, tail));
@@ -248,6 +253,13 @@ public sealed class SimJournal(WorldModel world)
         Checkpoints.Add(first.Head, first.State);
         return former;
     }
+
+    /// <summary>The most entries that a running voter has which this member reaches.</summary>
+    private int MostHeldWithinReach(SimMember member) => world.Members
+        .Where(voter => Leader.IsUp(voter) && (voter == member || world.Network.Linked(member, voter)))
+        .Select(voter => _held[voter.Number])
+        .DefaultIfEmpty()
+        .Max();
 
     private bool Holds(JournalHead head) => head.Index <= _entries.Count && _entries[(int)head.Index - 1].Head == head;
 
@@ -319,6 +331,7 @@ public sealed class SimJournal(WorldModel world)
         }
         entry = entry with { Events = [.. entry.Events.Select(e => e is ConfigurationApplied c ? Whole(c) : e)] };
         _entries.Add(new(sent.Bytes, sent.Next, entry, world.Time.Now));
+        foreach (var voter in world.Members.Where(Leader.IsInTouch)) _held[voter.Number] = _entries.Count;
         var before = State;
         State = State.Evolve(entry);
         if (this == world.Journal) world.Committed(sent.Member, before, entry);

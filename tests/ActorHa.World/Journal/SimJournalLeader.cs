@@ -43,6 +43,10 @@ internal sealed class SimJournalLeader(WorldModel world, SimJournal journal)
     /// <summary>Whether this voter leads, or is in touch with the leader.</summary>
     public bool IsFollowedBy(SimMember voter) => Serves(voter) && (voter == _leader || world.Network.Linked(voter, _leader!));
 
+    /// <summary>Whether this voter gets what the last leader commits. It begins no election.</summary>
+    public bool IsInTouch(SimMember voter) =>
+        IsUp(voter) && _leader is { } leader && (voter == leader || world.Network.Linked(voter, leader));
+
     private bool Leads(SimMember m)
     {
         if (!IsUp(m)) return false;

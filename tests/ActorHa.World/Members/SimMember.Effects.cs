@@ -10,7 +10,7 @@ public sealed partial class SimMember
         if (Gate is { } gate && !gate(effect)) { _world.Say(Name.Value, "its agent dies"); CrashAgent(TimeSpan.FromMilliseconds(500)); return; }
         Action? execute = effect switch
         {
-            ReadTail r => () => Journal.Read(this, r.After),
+            ReadTail r => () => Journal.Read(this, r),
             ReadCheckpoint r => () => Journal.Read(this, r),
             StoreCheckpoint c => () => Journal.Store(this, c),
             KeepSeenHead k => () => Seen = k.Head,

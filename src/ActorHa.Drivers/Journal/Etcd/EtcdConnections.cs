@@ -111,6 +111,14 @@ public sealed class EtcdConnections : IAsyncDisposable
         return answer;
     }
 
+    /// <summary>A call that needs no majority. The membership cannot be checked without one, so its last verdict holds.</summary>
+    internal Task<T> CallWithoutMajorityAsync<T>(int member, EtcdRequest<T> request, TimeSpan timeout, CancellationToken cancel)
+        where T : class
+    {
+        Membership?.RequireLastVerdict();
+        return SendAsync(member, request, timeout, cancel);
+    }
+
     private async Task<T> SendAsync<T>(int member, EtcdRequest<T> request, TimeSpan timeout, CancellationToken cancel)
         where T : class
     {

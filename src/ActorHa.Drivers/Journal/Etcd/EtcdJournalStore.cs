@@ -93,6 +93,30 @@ public sealed class EtcdJournalStore : IJournalStore
     }
 
     /// <inheritdoc/>
+    public async Task<JournalTail> ReadFromAnyMemberAsync(long after, TimeSpan patience, CancellationToken cancel)
+    {
+        var request = EtcdMethods.Txn(_txns.ReadWithoutMajority(after + 1));
+        var reads = Enumerable.Range(0, _members.Channels.Length).Select(ReadAsync);
+        await foreach (var read in Task.WhenEach(reads))
+            if (await read is { Entries.Count: > 0 } tail) return tail;
+        throw new JournalUnavailableException("no etcd member that answers has a newer entry");
+
+        async Task<JournalTail?> ReadAsync(int member)
+        {
+            try
+            {
+                var answer = await _members.CallWithoutMajorityAsync(member, request, patience, cancel);
+                if (answer.Responses is not [{ ResponseRange: { } head }, { ResponseRange: { } page }]) return null;
+                return new JournalTail(EtcdTransactions.Head(head), [.. page.Kvs.Select(EtcdTransactions.Entry)]);
+            }
+            catch (Exception fault) when (fault is EtcdCallException or FormatException)
+            {
+                return null;
+            }
+        }
+    }
+
+    /// <inheritdoc/>
     public async Task<PulseOutcome> PulseAsync(MemberName member, ReadOnlyMemory<byte> payload, TimeSpan patience, CancellationToken cancel)
     {
         var call = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(_txns.Pulse(member, payload)));

@@ -49,7 +49,14 @@ public sealed class EtcdMembershipGuard(MemberName self, Func<IPAddress, bool> i
             if (before?.WhyExcluded != verdict.WhyExcluded) Changed(verdict.WhyExcluded);
         }
 
-        if (WhyExcluded is not null) throw new EtcdCallException(EtcdCallException.Unavailable, "this machine is not a member");
+        RequireLastVerdict();
+    }
+
+    /// <exception cref="EtcdCallException">This machine was no member when etcd was last asked, or etcd has not been asked yet.</exception>
+    internal void RequireLastVerdict()
+    {
+        if (_verdict is not { WhyExcluded: null })
+            throw new EtcdCallException(EtcdCallException.Unavailable, "this machine is not a member");
     }
 
     /// <summary>The journal has answered.</summary>

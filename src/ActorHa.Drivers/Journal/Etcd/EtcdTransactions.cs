@@ -140,6 +140,14 @@ internal sealed class EtcdTransactions(string cluster)
         },
     };
 
+    /// <summary>The first page of <see cref="Read"/> from what one member has applied. It needs no leader.</summary>
+    public TxnRequest ReadWithoutMajority(long first)
+    {
+        var read = Read(first, FirstPage, revision: 0);
+        foreach (var operation in read.Success) operation.RequestRange.Serializable = true;
+        return read;
+    }
+
     /// <summary>Head in the answer to a range; null = absent.</summary>
     /// <exception cref="FormatException">The value is not a valid head.</exception>
     public static JournalHead? Head(RangeResponse range) =>
