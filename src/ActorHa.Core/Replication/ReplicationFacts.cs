@@ -80,9 +80,10 @@ public sealed record ReplicaSnapshot(string Name, DateTimeOffset TakenAt)
     public TimeSpan LossAt(DateTimeOffset time) => TimeSpan.FromSeconds(Math.Max(0, Math.Ceiling((time - TakenAt).TotalSeconds)));
 
     /// <summary>The newest snapshot that all disks have; null = none. An interrupted run leaves a newer one on some.</summary>
+    /// <param name="disks">Each disk's snapshots in the order of their arrival. Their times may be of different senders' clocks.</param>
     public static ReplicaSnapshot? NewestCommon(IReadOnlyList<IReadOnlyCollection<ReplicaSnapshot>> disks) => disks.Count == 0
         ? null
-        : disks[0].Where(snapshot => disks.All(disk => disk.Contains(snapshot))).MaxBy(snapshot => snapshot.TakenAt);
+        : disks[0].LastOrDefault(snapshot => disks.All(disk => disk.Contains(snapshot)));
 }
 
 /// <summary>A VM's former disks with the writes that were never replicated.</summary>

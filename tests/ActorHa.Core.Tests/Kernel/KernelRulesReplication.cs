@@ -186,6 +186,13 @@ public sealed partial class KernelRules
     }
 
     [Fact]
+    public void Rule_25_the_snapshot_that_arrived_last_is_the_newest_whatever_the_senders_clocks_say()
+    {
+        ReplicaSnapshot ofFormerSource = new("former", Noon + Sec(7200)), last = new("last", Noon);
+        Assert.Equal(last, ReplicaSnapshot.NewestCommon([[ofFormerSource, last], [ofFormerSource, last]]));
+    }
+
+    [Fact]
     public void Rule_25_the_driver_refuses_a_snapshot_beyond_the_bound_or_none()
     {
         var step = new ReplicationStep(ReplicationAction.TakeOver) { NotBefore = Noon };

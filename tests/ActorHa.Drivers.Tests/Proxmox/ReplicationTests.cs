@@ -59,6 +59,18 @@ public sealed class ReplicationTests : IAsyncLifetime
     }
 
     [NeedsFact("bash")]
+    public async Task A_takeover_keeps_the_last_run_although_an_earlier_senders_clock_was_ahead()
+    {
+        _node.Write("tank/vm-ID-disk-0", "__replicate_ID-1_7300__\n__replicate_ID-0_100__\n");
+        _node.Write("tank/vm-ID-disk-1", "__replicate_ID-1_7300__\n__replicate_ID-0_100__\n");
+        Assert.All((await _node.LookAsync()).Volumes, volume => Assert.Equal(At(100), volume.NewestAt));
+
+        var answer = await _node.DoAsync(TakeOver);
+        Assert.Equal((null, At(100)), (answer.Failure, answer.Snapshot?.TakenAt));
+        Assert.Equal(TakeoverCalls, _node.Calls);
+    }
+
+    [NeedsFact("bash")]
     public async Task A_takeover_ends_the_vms_receive_and_chooses_the_snapshot_after_its_rollback()
     {
         _node.Write("tank/vm-ID-disk-1", "__replicate_ID-0_100__\n__replicate_ID-0_200__\n");

@@ -24,7 +24,7 @@ internal sealed class ScriptedZfsNode
         case $call in
           'zfs list'*usb) echo "cannot open 'usb': pool I/O is currently suspended" >&2; exit 1 ;;
           'zfs list'*name,guid*) for s in "${@:7}"; do printf '%s\tguid of %s\n' "$s" "${s#*@}"; done ;;
-          'zfs list'*snapshot*) for v in tank/*; do sed "s|^|$v@|" "$v"; done ;;
+          'zfs list'*snapshot*'-s createtxg'*) for v in tank/*; do sed "s|^|$v@|" "$v"; done ;;
           'zfs list'*)
             [ -d tank ] || { echo "cannot open 'tank': dataset does not exist" >&2; exit 1; }
             printf 'tank\t-\t%s\t%s\t0\t-\t1\t-\n' "$(<used)" "$(<available)"

@@ -72,6 +72,8 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
         await UntilAsync($"{Other} to be armed", async () =>
             (await EventsAsync(Other)).Any(e => e is { Name: "WatchdogArmed", Host: Other }));
         var before = await BootsAsync();
+        // After a test with one link, the new configuration has disarmed the watchdog once.
+        var armedIn = (await EventsAsync(Other)).Max(e => e.Index);
 
         foreach (var host in hosts) await Lab.AskAsync("inside", host, "systemctl", "stop", "actorha-etcd");
         await UntilAsync("the quorum to be lost", async () => await Running.StatusAsync(Host) is { Quorate: false });
@@ -81,7 +83,7 @@ public sealed class WatchdogTimesTests(NewWatchdogSite site, ITestOutputHelper o
 
         await Running.AwaitReadyAsync(Say, TimeSpan.FromMinutes(2));
         Assert.Equal(before, await BootsAsync());
-        Assert.DoesNotContain(await EventsAsync("witness"), e => e.Name == "WatchdogDisarmed");
+        Assert.DoesNotContain(await EventsAsync("witness"), e => e.Name == "WatchdogDisarmed" && e.Index > armedIn);
         await NobodyFencedAsync();
         await EndAsync();
     }

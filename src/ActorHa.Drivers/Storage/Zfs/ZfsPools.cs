@@ -7,7 +7,7 @@ namespace ActorHa.Drivers.Storage.Zfs;
 /// <param name="Dataset">The volume's full name.</param>
 /// <param name="Size">The volume's size as a disk, in bytes; 0 for a file system.</param>
 /// <param name="Used">The bytes that it takes, with its snapshots and its reservation.</param>
-/// <param name="Snapshots">The names of its snapshots.</param>
+/// <param name="Snapshots">The names of its snapshots, in the order in which it got them.</param>
 internal sealed record ZfsVolume(string Dataset, long Size, long Used, IReadOnlyList<string> Snapshots)
 {
     /// <summary>The dataset's GUID.</summary>
@@ -168,8 +168,8 @@ internal sealed class ZfsPools(StorageSystem system, string program)
         if (result.ExitCode != 0 && result.Errors.Contains($"'{pool}': dataset does not exist", StringComparison.Ordinal)) return null;
         var rows = Rows(StorageSystem.Checked(program, result), '\t', 8);
         var own = rows.Find(row => row[0] == pool) ?? throw new IOException($"zfs does not list {pool}");
-        // Names alone are listed without reading each snapshot.
-        var names = system.Ask(ListTimeout, program, "list", "-H", "-t", "snapshot", "-d", "2", "-o", "name", "-s", "name", pool);
+        // Since OpenZFS 2.2, these two properties are listed without reading each snapshot.
+        var names = system.Ask(ListTimeout, program, "list", "-H", "-t", "snapshot", "-d", "2", "-o", "name", "-s", "createtxg", pool);
         var snapshots = Rows(names, '@', 2).ToLookup(row => row[0], row => row[1]);
         var volumes = rows.Where(row => row != own)
             .Select(r => new ZfsVolume(r[0], r[1] == "-" ? 0 : Bytes(r[1]), Bytes(r[2]), [.. snapshots[r[0]]])

@@ -28,7 +28,7 @@ internal sealed class ReplicaVolumes(ZfsPools zfs, KeptZfsCopies copies, MemberN
         {
             Id = own?.Id,
             Snapshots = own is null ? [] : [.. zfs.GuidsOf(own, runs.ConvertAll(run => run.Name))],
-            NewestAt = runs.MaxBy(run => run.TakenAt)?.TakenAt,
+            NewestAt = runs.LastOrDefault()?.TakenAt,
             IsMissing = isMissing,
             WholeBytes = measured.Select(WholeBytes).DefaultIfEmpty().Max(),
             UsedBytes = own?.Used ?? 0,

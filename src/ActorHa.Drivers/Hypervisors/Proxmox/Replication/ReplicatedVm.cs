@@ -132,12 +132,12 @@ internal sealed class ReplicatedVm
 
     internal bool IsCloudInit(ZfsVolume volume) => volume.Name == $"vm-{Id}-cloudinit";
 
-    /// <summary>The snapshots that its jobs have made of a volume.</summary>
+    /// <summary>The snapshots that its jobs have made of a volume, the newest last.</summary>
     internal List<ReplicaSnapshot> RunsOn(ZfsVolume? volume) => [.. (volume?.Snapshots ?? []).Select(SnapshotOf).OfType<ReplicaSnapshot>()];
 
     /// <summary>Whether any disk on this host has a snapshot of a later run.</summary>
     internal bool HasSnapshotAfter(ReplicaSnapshot snapshot, ZfsPools zfs) =>
-        Disks.SelectMany(disk => disk.In(zfs)?.Snapshots ?? []).Any(name => SnapshotOf(name)?.TakenAt > snapshot.TakenAt);
+        Disks.Exists(disk => RunsOn(disk.In(zfs)) is [.., var last] && last != snapshot);
 
     private void Add(ProxmoxDrive drive, ProxmoxStorage storage)
     {
