@@ -41,7 +41,8 @@ internal sealed class UnattendedPhase(WorldModel world, SiteWatch watch)
         var isQuarantined = s.Host(host).Fences >= s.Config.Policies.MaxFences;
         var isSuspended = s.Maintenance is not null || s.IsObserving || s.Restored > 0 || world.Recovery.HasHappened;
         var isByPolicy = s.Config.Policies.PowerOnAfterFence == PowerOnPolicy.StayOff || world.Corosync.IsQDeviceDead;
-        return isByPerson || isQuarantined || isSuspended || isByPolicy;
+        var hasJoinedWithOtherCards = s.Host(host) is { IsLiving: true, Armed: [_, ..] armed } && armed != Arming.Fingerprint(s, host);
+        return isByPerson || isQuarantined || isSuspended || isByPolicy || hasJoinedWithOtherCards;
     }
 
     private bool CanSwitch(SimMember other, SimMember host) => world.CanRecord(other) && world.Chassis.Shows(other, host);
