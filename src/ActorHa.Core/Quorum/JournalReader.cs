@@ -66,7 +66,9 @@ internal sealed class JournalReader(DecisionContext context, AppliedJournal jour
     /// <param name="newestOfPeers">The position of the newest entry that a member which is heard has seen.</param>
     public void OnTailFailed(long newestOfPeers)
     {
-        // 1. One host reads an entry. 2. The majority is lost before the other has. 3. Their echoes feed no watchdog until it has too.
+        // 1. One host reads an entry.
+        // 2. etcd loses its majority before the other host has read that entry.
+        // 3. The hosts' positions differ, so their echoes feed no watchdog until the other host gets the entry.
         var isBehind = IsLoaded && newestOfPeers > journal.Head.Position;
         _isInFlight = isBehind && !_hasAskedAnyMember;
         if (!_isInFlight) return;
