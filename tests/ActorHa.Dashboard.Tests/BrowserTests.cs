@@ -25,6 +25,7 @@ public sealed class BrowserTests
     }
 
     [NeedsFact("chromium")]
+    [Trait("Length", "Medium")]
     public async Task A_healthy_site_an_outage_and_100_guests_are_accessible_and_six_guests_fit_a_laptop()
     {
         const int LaptopWidth = 1366, LaptopHeight = 768;

@@ -23,6 +23,7 @@ public sealed class CompletenessTests
     }
 
     [Fact]
+    [Trait("Length", "Medium")]
     public void Random_seeds_bring_every_command_and_every_report_of_a_driver()
     {
         HashSet<object> missing =

@@ -36,6 +36,7 @@ public sealed class ForecastTests
     [Theory]
     [InlineData(2, 60)]
     [InlineData(3, 20)]
+    [Trait("Length", "Medium")]
     public void Forecast_and_outcome_agree_under_placement_rules_and_a_start_order(int hosts, int runs)
     {
         var vms = Enumerable.Range(1, runs).SelectMany(seed => Play(seed, SiteSize.Of(hosts)!, rules: seed).Vms).ToList();

@@ -24,6 +24,7 @@ public sealed class ReferenceSearchTests
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
+    [Trait("Length", "Medium")]
     public void The_printed_story_repeats_its_run(int seed)
     {
         var run = Run.Play(Plans[seed]);
@@ -37,6 +38,7 @@ public sealed class ReferenceSearchTests
 
     [Theory]
     [MemberData(nameof(Stories))]
+    [Trait("Length", "Medium")]
     public void A_written_story_has_no_finding(string name)
     {
         var player = ReferenceStory.NewPlayer();

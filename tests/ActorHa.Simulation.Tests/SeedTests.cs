@@ -31,6 +31,7 @@ public sealed class SeedTests
     [InlineData(108100146)] // a guest is migrated out of the cluster and back, and its first host is lost in between
     [InlineData(108101060)] // the start on a chosen DRBD copy fails
     [InlineData(152)] // an operator gives up saved memory
+    [Trait("Length", "Medium")]
     public void A_seed_of_any_size_has_no_finding(int seed) => Assert.Null(Run.Play(Plan.Of(seed)).Breach);
 
     [Fact]
@@ -46,6 +47,7 @@ public sealed class SeedTests
     /// In seed 983, quorum returns before the first heartbeat.
     /// </summary>
     [Fact]
+    [Trait("Length", "Medium")]
     public void Faults_that_healthy_hosts_must_tolerate_power_nobody_off() => Assert.All(Enumerable.Range(1, 60).Append(983), seed =>
     {
         var run = Run.Play(Plan.OfNoise(seed));
@@ -70,6 +72,7 @@ public sealed class SeedTests
     }
 
     [Fact]
+    [Trait("Length", "Medium")]
     public void One_seed_in_two_processes_is_the_same_byte_for_byte()
     {
         var (first, second) = (Say("--seed", "7", "--story"), Say("--seed", "7", "--story"));
@@ -92,6 +95,7 @@ public sealed class SeedTests
     }
 
     [Fact]
+    [Trait("Length", "Medium")]
     public void Directed_stories_are_machine_readable_as_well() =>
         Assert.Equal("a late power-off command and a host that wakes", (string?)JsonNode.Parse(Say("--directed", "a late power-off command and a host that wakes", "--json"))![0]!["name"]);
 
@@ -111,6 +115,7 @@ public sealed class SeedTests
     }
 
     [Fact]
+    [Trait("Length", "Medium")]
     public void Directed_stories_have_no_finding() => Assert.All(Directed.All, b => Assert.Null(new Meeting(b, 4, []).Play().Breach));
 
     [Fact]
@@ -123,6 +128,7 @@ public sealed class SeedTests
     }
 
     [NeedsFact("kill")]
+    [Trait("Length", "Medium")]
     public async Task A_search_that_is_ended_says_what_it_has_seen()
     {
         using var process = Process.Start(new ProcessStartInfo(Workplace.Dotnet, [typeof(Run).Assembly.Location, "--for", "1h"]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
@@ -138,6 +144,7 @@ public sealed class SeedTests
     }
 
     [Fact]
+    [Trait("Length", "Medium")]
     public void A_search_for_one_fault_plays_only_the_seeds_that_have_it()
     {
         var having = Enumerable.Range(1, 40).Count(s => Plan.Of(s).Faults.Any(f => f.Kind == "started by hand"));

@@ -137,6 +137,7 @@ public sealed class HeadlineTests(ITestOutputHelper output)
     [NeedsTheory("chromium")]
     [InlineData("no majority")]
     [InlineData("the wait after a boot")]
+    [Trait("Length", "Medium")]
     public async Task A_browser_shows_the_headline_on_a_desktop_and_a_phone(string name)
     {
         var state = HeadlineState.Named(name);

@@ -44,6 +44,7 @@ public sealed class ReplicaOutageTests : IDisposable
     [InlineData(true, 6, false)]
     [InlineData(true, 13, true)]
     [InlineData(false, 6, true)]
+    [Trait("Length", "Medium")]
     public void A_replica_that_is_too_old_is_offered_only_if_the_host_does_not_boot(bool hasCord, int bootMinutes, bool isOffered)
     {
         _site.World.Storage.Zfs.Replicate(new("mail")).FailsAfter = 0;

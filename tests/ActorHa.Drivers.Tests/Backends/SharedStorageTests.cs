@@ -76,6 +76,7 @@ public sealed class SharedStorageTests
     }
 
     [NeedsFact(Virsh.Programs + " chmod stat", root: true)]
+    [Trait("Length", "Medium")]
     public async Task A_vm_is_not_released_while_libvirt_has_yet_to_take_its_image_back()
     {
         await using var bench = new LibvirtBench(ownsImages: true);

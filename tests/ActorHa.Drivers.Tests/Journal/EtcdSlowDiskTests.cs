@@ -9,6 +9,7 @@ namespace ActorHa.Drivers.Tests.Journal;
 
 /// <summary>A member's disk is slow, as a witness's memory card: nobody waits for it, and with another member lost not for long.</summary>
 [Collection("etcd")]
+[Trait("Length", "Medium")]
 public sealed class EtcdSlowDiskTests(ITestOutputHelper output)
 {
     private static readonly MemberName Witness = EtcdCluster.Names[^1];

@@ -9,6 +9,7 @@ namespace ActorHa.Drivers.Tests.Libvirt;
 /// <summary>Domains that people had before, and what people do to them later.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Medium")]
 public sealed class AdoptedDomainTests
 {
     private static string Before(LibvirtBench bench) =>

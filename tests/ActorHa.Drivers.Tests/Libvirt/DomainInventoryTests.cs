@@ -10,6 +10,7 @@ namespace ActorHa.Drivers.Tests.Libvirt;
 /// <summary>All domains of a host are listed, and one that only has a VM's name is left alone.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Medium")]
 public sealed class DomainInventoryTests
 {
     [NeedsFact(Virsh.Programs, root: true)]

@@ -8,6 +8,7 @@ namespace ActorHa.Drivers.Tests.Libvirt;
 /// <summary>What a domain needs and this host lacks is named before a failover would find out.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Medium")]
 public sealed class DomainNeedsTests
 {
     private const string Secret = "0a81f5b2-8403-7b23-c8d6-21ccc2f80d6f";

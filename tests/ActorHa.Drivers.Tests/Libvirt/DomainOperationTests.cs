@@ -10,6 +10,7 @@ namespace ActorHa.Drivers.Tests.Libvirt;
 /// <summary>What the driver reports of the things that people and tools do to a domain.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Medium")]
 public sealed class DomainOperationTests
 {
     [NeedsFact(Virsh.Programs, root: true)]

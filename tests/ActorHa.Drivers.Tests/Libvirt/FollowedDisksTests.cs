@@ -10,6 +10,7 @@ namespace ActorHa.Drivers.Tests.Libvirt;
 /// <summary>What people and backup tools do to the disks of a running domain is in the definition that its next start takes.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Medium")]
 public sealed class FollowedDisksTests
 {
     [NeedsFact(Virsh.Programs, root: true)]

@@ -10,6 +10,7 @@ namespace ActorHa.Drivers.Tests.Proxmox;
 /// <summary>What Proxmox VE refuses for a node's hardware or version. QEMU is real, and its emulation stands in for KVM.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Medium")]
 public sealed class ProxmoxHardwareTests
 {
     private const string NewerQemuServer = "machine: pc-q35-6.2+pve9";

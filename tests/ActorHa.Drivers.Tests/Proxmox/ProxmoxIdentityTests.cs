@@ -11,6 +11,7 @@ namespace ActorHa.Drivers.Tests.Proxmox;
 /// <summary>Proxmox gives a destroyed VM's ID to the next new one. A node lists all its VMs.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Medium")]
 public sealed class ProxmoxIdentityTests
 {
     private const string Node = "hosta", Uuid = "5ab0c2e4-1111-4222-8333-444455556666";

@@ -9,6 +9,7 @@ namespace ActorHa.Drivers.Tests.Proxmox;
 /// <summary>Proxmox VE starts nothing without a quorum of its own.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Medium")]
 public sealed class ProxmoxQuorumTests
 {
     [NeedsFact(StandInCluster.Programs, root: true)]

@@ -7,6 +7,7 @@ namespace ActorHa.Drivers.Tests.Proxmox;
 /// <summary>A VM is neither released nor started while Proxmox VE works on it.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Medium")]
 public sealed class ProxmoxTaskTests
 {
     [NeedsFact(StandInCluster.Programs, root: true)]

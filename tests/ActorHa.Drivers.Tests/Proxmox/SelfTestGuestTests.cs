@@ -6,6 +6,7 @@ namespace ActorHa.Drivers.Tests.Proxmox;
 
 /// <summary>The self-test's guest gets an ID and a storage that Proxmox VE accepts, and deletes no other guest's disks.</summary>
 [Trait("Needs", "root")]
+[Trait("Length", "Medium")]
 public sealed class SelfTestGuestTests
 {
     private const string Node = "hosta";

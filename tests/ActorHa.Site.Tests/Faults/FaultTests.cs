@@ -42,6 +42,7 @@ public sealed partial class FaultTests(ShippedSite site, ITestOutputHelper outpu
     }
 
     [SiteFact]
+    [Trait("Length", "Medium")]
     public async Task Case_03_a_frozen_host_is_powered_off_by_the_chassis()
     {
         await RecoveredAsync(await Lab.FreezeAsync("applejack"));
@@ -51,6 +52,7 @@ public sealed partial class FaultTests(ShippedSite site, ITestOutputHelper outpu
     }
 
     [SiteFact]
+    [Trait("Length", "Medium")]
     public async Task A_stalled_guest_is_an_alarm_on_every_member_until_it_is_restarted()
     {
         const string stuck = """
@@ -102,6 +104,7 @@ public sealed partial class FaultTests(ShippedSite site, ITestOutputHelper outpu
     }
 
     [SiteFact]
+    [Trait("Length", "Medium")]
     public async Task Case_07_an_agent_that_is_stopped_says_so_and_nothing_happens_to_its_VMs()
     {
         var before = await VmProcessesAsync("applejack");
@@ -118,6 +121,7 @@ public sealed partial class FaultTests(ShippedSite site, ITestOutputHelper outpu
     }
 
     [SiteFact]
+    [Trait("Length", "Medium")]
     public async Task Case_15_a_lost_witness_costs_nothing()
     {
         var before = await VmProcessesAsync("applejack");
@@ -152,6 +156,7 @@ public sealed partial class FaultTests(ShippedSite site, ITestOutputHelper outpu
     }
 
     [SiteFact]
+    [Trait("Length", "Medium")]
     public async Task Case_38_a_VM_that_is_killed_is_started_again_on_its_host()
     {
         var before = await VmProcessesAsync("applejack");

@@ -6,6 +6,7 @@ namespace ActorHa.Site.Tests;
 public sealed partial class FaultTests
 {
     [SiteFact]
+    [Trait("Length", "Medium")]
     public async Task Case_65_after_maintenance_a_vm_that_has_ended_waits_until_the_other_host_has_searched()
     {
         await Site.CommandAsync(ApiContract.Maintenance, new MaintenanceCommand(true, null, "test"));
@@ -28,6 +29,7 @@ public sealed partial class FaultTests
     }
 
     [SiteFact]
+    [Trait("Length", "Medium")]
     public async Task A_start_on_another_disk_of_the_same_name_is_refused_until_an_operator_accepts_it()
     {
         // Each host has its own /run.
@@ -71,6 +73,7 @@ public sealed partial class FaultTests
 
     /// <summary>The guest is firmware that ignores the power button, so it is killed by force, after its whole grace period.</summary>
     [SiteFact]
+    [Trait("Length", "Medium")]
     public async Task Case_66_a_rename_that_is_taken_back_never_gives_the_disk_two_writers()
     {
         var disk = Path.Combine(Site.Paths.Shared, "renamed.img");

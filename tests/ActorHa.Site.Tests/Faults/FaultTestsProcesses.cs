@@ -8,6 +8,7 @@ public sealed partial class FaultTests
     private const string PausedQemu = "qemu-system-x86_64 -name mail -machine q35,accel=tcg -m 32 -nodefaults -display none -S";
 
     [SiteFact]
+    [Trait("Length", "Medium")]
     public async Task A_users_own_qemu_with_a_guests_name_does_not_get_the_guest_killed()
     {
         var before = await InsideAsync("pgrep -x ah-mail");
@@ -23,6 +24,7 @@ public sealed partial class FaultTests
 
     /// <summary>The copy is paused, so it writes nothing.</summary>
     [SiteFact]
+    [Trait("Length", "Medium")]
     public async Task A_second_copy_on_the_guests_own_host_is_noticed_and_ended()
     {
         var disk = Path.Combine(Site.Paths.Shared, "mail.img");

@@ -9,6 +9,7 @@ namespace ActorHa.Site.Tests;
 public sealed class LibvirtOperationTests(LibvirtHookedSite site, ITestOutputHelper output) : LibvirtHookedTests(site, output)
 {
     [SiteFact("libvirtd")]
+    [Trait("Length", "Medium")]
     public async Task A_domain_stays_off_after_shutdown_and_destroy_and_virsh_starts_it()
     {
         await HookAsync();
@@ -30,6 +31,7 @@ public sealed class LibvirtOperationTests(LibvirtHookedSite site, ITestOutputHel
     }
 
     [SiteFact("libvirtd")]
+    [Trait("Length", "Medium")]
     public async Task A_hibernated_guest_goes_on_whoever_starts_it()
     {
         await HookAsync();

@@ -9,6 +9,7 @@ public sealed partial class ProxmoxOperationTests
     private const int Slow = 2;
 
     [SiteFact(ProxmoxSite.Programs)]
+    [Trait("Length", "Medium")]
     public async Task Migrate_and_vm_move_are_live()
     {
         var boot = Site.BootOf("mail");

@@ -11,6 +11,7 @@ public sealed partial class ProxmoxOperationTests(ProxmoxHookedSite site, ITestO
     private static readonly string Mail = ProxmoxSite.IdOf("mail"), Lists = ProxmoxSite.IdOf("lists");
 
     [SiteFact(ProxmoxSite.Programs)]
+    [Trait("Length", "Medium")]
     public async Task Shutdown_stop_start_reboot_and_pause_work_and_are_no_failures()
     {
         await DoAsync(A, "api", Ann, "shutdown", Mail);

@@ -65,6 +65,7 @@ public sealed class ProxmoxTests(ProxmoxSite site, ITestOutputHelper output) : S
 
     /// <summary>The target's agent is away when maintenance ends, so nobody has seen the copy there.</summary>
     [SiteFact(ProxmoxSite.Programs)]
+    [Trait("Length", "Medium")]
     public async Task A_vm_that_was_migrated_under_maintenance_is_adopted_on_the_target_and_never_runs_twice()
     {
         await Site.CommandAsync(ApiContract.Maintenance, new MaintenanceCommand(true, null, "test"));

@@ -7,6 +7,7 @@ namespace ActorHa.Drivers.Tests.Fencing.FenceAgent;
 
 /// <summary>Debian's fence_ipmilan against Debian's OpenIPMI simulator, which switches a chassis made of a file.</summary>
 [Trait("Needs", "root")]
+[Trait("Length", "Medium")]
 public sealed class IpmilanAgentTests
 {
     private const string Programs = "fence_ipmilan ipmitool ipmi_sim unshare timeout";
