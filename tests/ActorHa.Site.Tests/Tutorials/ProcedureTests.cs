@@ -173,6 +173,8 @@ public sealed class ProcedureTests(ITestOutputHelper output) : RecoveryProcedure
     /// <summary>pve2 fails with the domain of mail defined, is replaced, returns, and leaves.</summary>
     private async Task LeaveForGoodAsync()
     {
+        // The page's guest has an empty disk, so it ignores its power button.
+        await Console.ShellAsync("pve1", "actorha vm set mail stop-grace=0s");
         await TypeAsync("pve1", "actorha vm move mail pve2 --offline", _ => null);
         await Lab.PowerOffAsync("pve2");
         await AwaitMailAsync("pve1");
