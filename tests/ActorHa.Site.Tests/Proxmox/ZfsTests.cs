@@ -44,9 +44,12 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
 
         var epoch = LastLine.Epoch;
         await MovesAsync("vm move", B, A, () => Running.MigrateAsync("mail", A));
-        await MovesAsync("qm migrate", A, B, () => Site.DoAsync(A, "qm", "migrate", "101", B, "--online", "--with-local-disks", "1"));
+        // A run of the replication job holds the lock that a migration needs.
+        string[] migrate = ["qm", "migrate", "101", B, "--online", "--with-local-disks", "1"];
+        await MovesAsync("qm migrate", A, B, () => RepeatWhileRefusedAsync(A, "can't lock file", migrate));
         Assert.Equal(epoch, LastLine.Epoch);
-        await FinishAsync();
+        // Other tests count the snapshots, and this one has left its own.
+        await RenewAsync();
     }
 
     [ZfsFact]
@@ -95,7 +98,7 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
 
         MoveConfiguration(A, B);
         await Lab.ResumeAsync(B, "agent");
-        await ActorhaAsync("maintenance", "off");
+        await RepeatWhileRefusedAsync(B, "not quorate", [.. ProxmoxHookedSite.Actorha, "maintenance", "off"]);
         await ProtectedOnAsync(B);
         await UntilAsync("the holds to end", async () => !await HasHoldAsync(B));
         await Site.DoAsync(B, "pvesr", "run", "--id", Job);
@@ -146,6 +149,19 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
             return !said.Contains("is disabled", StringComparison.Ordinal);
         });
         return said;
+    }
+
+    /// <summary>Runs a command again while it is refused with these words. Any other failure fails the test.</summary>
+    private Task RepeatWhileRefusedAsync(string host, string refusal, string[] words)
+    {
+        async Task<bool> IsDoneAsync()
+        {
+            var answer = await Site.RunAsync(host, words);
+            Assert.True(answer.Code == 0 || answer.Said.Contains(refusal, StringComparison.Ordinal), answer.Said);
+            return answer.Code == 0;
+        }
+
+        return Running.AwaitAsync($"an answer other than \"{refusal}\"", IsDoneAsync, Patience);
     }
 
     private Task<string> ActorhaAsync(params string[] words) => Site.DoAsync(B, [.. ProxmoxHookedSite.Actorha, .. words]);
