@@ -44,7 +44,7 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
 
         var epoch = LastLine.Epoch;
         await MovesAsync("vm move", B, A, () => Running.MigrateAsync("mail", A));
-        // A run of the replication job holds the lock that a migration needs.
+        // A run of the replication job can hold the lock that a migration needs.
         string[] migrate = ["qm", "migrate", "101", B, "--online", "--with-local-disks", "1"];
         await MovesAsync("qm migrate", A, B, () => RepeatWhileRefusedAsync(A, "can't lock file", migrate));
         Assert.Equal(epoch, LastLine.Epoch);
